@@ -1,7 +1,8 @@
 // The buttons, links and forms that the templates and index.html declare with data attributes.
 import {attachedTo, discardAttachments} from './attachments.js'
+import {writeClipboard} from './clipboard.js'
 import {placeIn} from './commands.js'
-import {recallEntry, retryEntry, startEdit, startReply} from './composer.js'
+import {startEdit, startReply} from './composer.js'
 import {confirmControl, confirmThen} from './confirm.js'
 import {send} from './connection.js'
 import {fail, openWith} from './destination.js'
@@ -9,6 +10,7 @@ import {closest, dialog, find, findAll, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
 import {entryOf} from './entries.js'
 import {isRemoval} from './entry_order.js'
+import {recallEntry, retryEntry} from './failed_entries.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, post, run} from './outbox.js'
@@ -154,26 +156,6 @@ async function copyInPlace(button) {
 }
 
 /**
- * writeClipboard reports whether the browser has allowed it. If not, the user is shown the text to copy.
- * @param {string} text
- */
-export async function writeClipboard(text) {
-	try {
-		await navigator.clipboard.writeText(text)
-		return true
-	} catch { // Pages without HTTPS have only the older interface.
-		document.oncopy = e => {
-			e.preventDefault()
-			e.clipboardData?.setData('text/plain', text)
-		}
-		const copied = document.execCommand('copy')
-		document.oncopy = null
-		if (!copied) prompt('Copy this:', text)
-		return copied
-	}
-}
-
-/**
  * @param {string} command
  * @param {boolean} hasText whether the user has typed a name or a comment into it, which the outbox must keep
  */
@@ -240,7 +222,8 @@ function activate(control) {
 	else if (action === 'copy-here') copyInPlace(control)
 	else if (action) perform(action, subject)
 	else if (command) runFromDialog(command)
-	if (state.online && action !== 'copy-here' && action !== 'schedule') releasePanel() // The latter may have yet to read its form.
+	const keepsContent = action === 'copy-here' || action === 'schedule' // The latter has yet to read its form.
+	if (state.online && !keepsContent) releasePanel()
 }
 
 /**

@@ -1,16 +1,17 @@
 // Sending what the user has written.
 /** @import {Entry, MessageRef, Reply} from '../protocol.js' */
-import {attachedElsewhere, attachedIn, attachedTo, postWithFiles, recallAttachments, showAttachments} from './attachments.js'
+import {attachedElsewhere, attachedIn, postWithFiles, showAttachments} from './attachments.js'
 import {
-	carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn, placeIn,
-	schedulesMessage,
+	carriesText, changeIn, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn,
+	placeIn, schedulesMessage,
 } from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
-import {asRetry, clearDraft, context, isEmptyDraft, noteRestored, saveDraft, setContext, startsWithPaste} from './drafts.js'
+import {asRetry, clearDraft, context, saveDraft, setContext, startsWithPaste} from './drafts.js'
 import {keepTabs, onExactWord} from './early_tabs.js'
 import {entryOf} from './entries.js'
+import {offerCorrection, recallEntry} from './failed_entries.js'
 import {isConverting, isInCodeBlock} from './formatting.js'
 import {describe, describedLine, handleIntentKey, hasRows, sight} from './intent.js'
 import {choose, closeThread, writeIn} from './navigation.js'
@@ -80,6 +81,19 @@ function noteDraftRoot() {
 	else if (draftRoot?.seq !== state.thread.seq) draftRoot = withTime(state.thread)
 }
 
+/**
+ * refuseChange removes a refused /edit or /delete from the input, where a later Enter would apply it to a posted message.
+ * The text of an edit is listed as not sent.
+ * @param {Entry} entry
+ * @param {string} reason
+ */
+function refuseChange(entry, reason) {
+	if (changeIn(entry.text)?.text) post({...entry, line: '', failure: 'Not sent: ' + reason})
+	else showNotice('Nothing was deleted: ' + reason)
+	clearDraft()
+	describe()
+}
+
 function submit() {
 	const isPasted = startsWithPaste() && !context.edit
 	const text = isPasted ? escapePaste(input.value.trimEnd()) : input.value.trimEnd()
@@ -87,7 +101,7 @@ function submit() {
 	const files = entry.command ? [] : attachedIn()
 	if (!text && !files.length && !entry.question) return
 	const refusal = scheduledRefusal(entry, lastSubmitted)
-	if (refusal) return showNotice(refusal)
+	if (refusal) return refuseChange(entry, refusal)
 	if (!context.edit && attachedIn().length && carriesText(text)) {
 		return showNotice('Not sent: a command cannot send files. Remove them, and attach them where they should go.')
 	}
@@ -117,58 +131,6 @@ function submit() {
 	if (!entry.command || carriesText(text)) alsoInRoom.checked = false
 	if (!entry.command || schedulesMessage(text)) lastSubmitted = entry.id
 	showPosted(entry)
-}
-
-/** @param {Entry} entry a command that returns to the input. It may have been a reply, as /schedule can be. */
-function restoreReply({reply, thread, also}) {
-	if (thread) alsoInRoom.checked ||= !!also
-	else if (reply?.seq) setContext({reply})
-}
-
-/**
- * offerCorrection puts a rejected command back into the input, unless the user has moved on.
- * @param {Entry} entry
- */
-export function offerCorrection(entry) {
-	const isFromButton = !!entry.line && !entry.sight
-	const isHere = entry.room === state.room && !!entry.thread === state.inThread
-	if (!entry.command || isFromButton || !isHere || input.value || context.edit) return false
-	restoreReply(entry)
-	input.value = entry.text
-	noteRestored(entry)
-	saveDraft()
-	describe()
-	return true
-}
-
-/** @param {string} id of a failed entry */
-export function retryEntry(id) {
-	const entry = entryOf(id)
-	if (entry?.files && !attachedTo(id).length) recallEntry(id)
-	else if (entry) postWithFiles({...entry, failure: '', retriedAt: Date.now()}, attachedTo(id))
-}
-
-/** The input after the last recallEntry, and what that text was written for. */
-let recalled = {text: '', target: ''}
-
-/** @param {string} id of a failed entry, which becomes the draft. It joins only text that had the same target. */
-export function recallEntry(id) {
-	const entry = entryOf(id)
-	if (!entry) return
-	const target = entry.command ? id : `${entry.room}/${entry.reply?.seq}`
-	const continues = recalled.target === target && recalled.text === input.value
-	if (!isEmptyDraft() && !continues) return showNotice('Send or delete your draft first.')
-	if (entry.files && !attachedTo(id).length) showNotice(`Attach ${entry.files} again.`)
-	const isElsewhere = entry.room !== state.room && !entry.opens // A message's number must not move to another room.
-	const text = entry.command && isElsewhere ? entry.text.replace(/^\S+ +#\d+ */, '') : entry.text
-	if (entry.command && entry.room === state.room && !!entry.thread === state.inThread) restoreReply(entry)
-	input.value = [input.value, entry.shown ?? text].filter(Boolean).join('\n')
-	recalled = {text: input.value, target}
-	if (!continues) noteRestored(entry)
-	recallAttachments(id)
-	saveDraft()
-	describe()
-	discard(id)
 }
 
 onAnswer((entry, option) => {

@@ -1,5 +1,5 @@
 // The first-run page of a new server; see first_run.go. It is loaded only for that server's first operator.
-import {writeClipboard} from './buttons.js'
+import {writeClipboard} from './clipboard.js'
 import {send} from './connection.js'
 import {$, closest} from './dom.js'
 

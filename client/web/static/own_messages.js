@@ -63,9 +63,21 @@ export function lastOwnMessage() {
 	return last && {seq: last.seq, id: last.id}
 }
 
+/** @type {Map<string, Entry>} the /schedule commands that have failed in this page, even if they were discarded since */
+const failedScheduling = new Map()
+
+/**
+ * @param {Entry} entry
+ * @param {string} failure is empty for a success
+ */
+export function noteOutcome(entry, failure) {
+	if (failure && schedulesMessage(entry.text)) failedScheduling.set(entry.id, {...entry, failure: 'rejected'})
+	else failedScheduling.delete(entry.id)
+}
+
 /** @param {string} lastID is the only failed entry that the result may have besides the waiting ones */
 function unsentEntries(lastID) {
-	const last = entryOf(lastID)
+	const last = entryOf(lastID) ?? failedScheduling.get(lastID)
 	const failed = last && hasFailed(last) && last.room === state.room ? [last] : []
 	return [...waitingEntries(), ...failed].sort((a, b) => a.at - b.at)
 }
@@ -103,8 +115,8 @@ export function scheduledRefusal({text, command, target}, lastID) {
 	const change = command && !target ? changeIn(text) : undefined
 	const scheduling = change && !change.seq && unsentScheduling(lastID)
 	if (!scheduling) return ''
-	if (hasFailed(scheduling)) return 'Your last message was not scheduled: move it to the input, or discard it.'
-	return `Your last message is being scheduled: once that is confirmed, use /schedule ${change.text ? 'edit' : 'cancel'}.`
+	if (hasFailed(scheduling)) return 'your last message was not scheduled. To change an earlier one, use its buttons.'
+	return `it followed a /schedule. Once that is confirmed, use /schedule ${change.text ? 'edit' : 'cancel'}.`
 }
 
 /**

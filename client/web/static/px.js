@@ -5,19 +5,20 @@ import './keyboard.js'
 import './panel_keys.js'
 import {discardAttachments} from './attachments.js'
 import {refreshCompletions, showCompletions} from './completions.js'
-import {offerCorrection} from './composer.js'
 import {checkConnection, close, connect, listen, send, setAnswered} from './connection.js'
 import {abandon, arrive, catchUp, enterFirstPlace, failUnasked, follow, resolve} from './destination.js'
 import {$, dialog, find, parse, updateChildren} from './dom.js'
 import {hasDraft} from './drafts.js'
 import {applyTab, requestTab} from './early_tabs.js'
 import {entries, entryOf} from './entries.js'
+import {offerCorrection} from './failed_entries.js'
 import {applyDescription, describe} from './intent.js'
 import {watchCards} from './late_cards.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {resumeOutbox} from './other_tabs.js'
 import {ask, discard, resend, run, settle, showOutbox, takeRunning, transmitWaiting, withholdAfter} from './outbox.js'
+import {noteOutcome} from './own_messages.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
 import {openStartedCall} from './posted.js'
@@ -226,6 +227,7 @@ function applyOutcome(id, failure) {
 	if (id === 'invitation') return signIn.forgetInvitation()
 	settleReaction(id, failure)
 	const entry = entryOf(id)
+	if (entry) noteOutcome(entry, failure)
 	if (failure && entry) withholdAfter(entry)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
 	if (failure && entry && !entry.opened && offerCorrection({...entry, failure})) discard(id)

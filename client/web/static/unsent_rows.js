@@ -89,6 +89,9 @@ function inWords(command) {
 		.replace(/^\/schedule (\d.*):\n/, 'Scheduling ($1): ')
 }
 
+/** @param {Entry} entry is an edit or a deletion that names no message. A retry could change another than the user meant. */
+const changesLastMessage = entry => changeOf(entry)?.seq === 0 && !entry.target
+
 /** @param {Entry} entry */
 const isInClosedThread = entry => !!entry.thread && !entry.also && listOf(entry) === $('outbox')
 
@@ -124,7 +127,7 @@ function showEntry(entry, shown, isFailed) {
 	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `
 	const files = entry.files ? `With ${entry.files}. ` : ''
 	const failure = isFailed ? elsewhere + files + entry.failure : ''
-	find(row, '[data-do=retry]', HTMLElement).hidden = isPlaceholder(entry.room)
+	find(row, '[data-do=retry]', HTMLElement).hidden = isPlaceholder(entry.room) || changesLastMessage(entry)
 	const error = find(row, '.error span', HTMLElement)
 	if (error.textContent !== failure) error.textContent = failure
 }

@@ -319,7 +319,7 @@ func TestLongWebDeleteTakesBackWaitingScheduling(t *testing.T) {
 	p.performAll("/reply a reply|<Enter>|/delete|<Enter>")
 	p.see("#status", "1 waiting")
 	p.performAll("/edit corrected|<Enter>") // It must not wait, because the /schedule can still be cancelled.
-	p.see("#notice", "use /schedule edit")
+	p.see(".failed", "use /schedule edit")
 	p.see("#status", "1 waiting")
 	d.link.repair()
 	p.see("#composer", "1 message scheduled")
@@ -338,11 +338,17 @@ func TestLongWebEditAfterRejectedSchedulingChangesNothing(t *testing.T) {
 	d.link.unplug()
 	p.see("#status", "Offline")
 	p.performAll("/schedule tomorow 9am: the contrat|<Enter>|/edit the contract|<Enter>")
-	p.see("#notice", "use /schedule edit")
+	p.see(".failed", "use /schedule edit")
+	p.await("$('.failed [data-do=retry]').hidden")
+	p.performAll("x") // A draft keeps the rejected line out of the input.
 	d.link.repair()
 	p.see(".failed", "tomorow")
-	p.performAll("<Enter>") // The refused line is still in the input.
+	p.click(".failed [data-do=discard]", "")
+	p.performAll("<Backspace>|/delete|<Enter>")
 	p.see("#notice", "was not scheduled")
+	p.click(".failed [data-do=recall]", "")
+	p.performAll("<Enter>")
+	p.see(".failed", "was not scheduled")
 	p.settle()
 	p.see("#rows .text", "the agenda")
 }

@@ -1,0 +1,63 @@
+// Sending a failed entry again, or returning it to the input for a correction.
+/** @import {Entry} from '../protocol.js' */
+import {attachedTo, postWithFiles, recallAttachments} from './attachments.js'
+import {input} from './dom.js'
+import {context, isEmptyDraft, noteRestored, saveDraft, setContext} from './drafts.js'
+import {entryOf} from './entries.js'
+import {describe} from './intent.js'
+import {showNotice} from './notices.js'
+import {discard} from './outbox.js'
+import {state} from './state.js'
+import {alsoInRoom} from './thread.js'
+
+/** @param {Entry} entry a command that returns to the input. It may have been a reply, as /schedule can be. */
+function restoreReply({reply, thread, also}) {
+	if (thread) alsoInRoom.checked ||= !!also
+	else if (reply?.seq) setContext({reply})
+}
+
+/**
+ * offerCorrection puts a rejected command back into the input, unless the user has moved on.
+ * @param {Entry} entry
+ */
+export function offerCorrection(entry) {
+	const isFromButton = !!entry.line && !entry.sight
+	const isHere = entry.room === state.room && !!entry.thread === state.inThread
+	if (!entry.command || isFromButton || !isHere || input.value || context.edit) return false
+	restoreReply(entry)
+	input.value = entry.text
+	noteRestored(entry)
+	saveDraft()
+	describe()
+	return true
+}
+
+/** @param {string} id of a failed entry */
+export function retryEntry(id) {
+	const entry = entryOf(id)
+	if (entry?.files && !attachedTo(id).length) recallEntry(id)
+	else if (entry) postWithFiles({...entry, failure: '', retriedAt: Date.now()}, attachedTo(id))
+}
+
+/** The input after the last recallEntry, and what that text was written for. */
+let recalled = {text: '', target: ''}
+
+/** @param {string} id of a failed entry, which becomes the draft. It joins only text that had the same target. */
+export function recallEntry(id) {
+	const entry = entryOf(id)
+	if (!entry) return
+	const target = entry.command ? id : `${entry.room}/${entry.reply?.seq}`
+	const continues = recalled.target === target && recalled.text === input.value
+	if (!isEmptyDraft() && !continues) return showNotice('Send or delete your draft first.')
+	if (entry.files && !attachedTo(id).length) showNotice(`Attach ${entry.files} again.`)
+	const isElsewhere = entry.room !== state.room && !entry.opens // A message's number must not move to another room.
+	const text = entry.command && isElsewhere ? entry.text.replace(/^\S+ +#\d+ */, '') : entry.text
+	if (entry.command && entry.room === state.room && !!entry.thread === state.inThread) restoreReply(entry)
+	input.value = [input.value, entry.shown ?? text].filter(Boolean).join('\n')
+	recalled = {text: input.value, target}
+	if (!continues) noteRestored(entry)
+	recallAttachments(id)
+	saveDraft()
+	describe()
+	discard(id)
+}
