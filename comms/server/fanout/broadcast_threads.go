@@ -99,7 +99,7 @@ func (c *walkThreads) run() {
 			c.enqueue(r)
 		}
 		r.visitSubscribers(visitsPerTurn)
-		if len(r.walk.remaining) > 0 && !r.walk.queued {
+		if r.walk.hasWork() && !r.walk.queued {
 			r.walk.queued, again = true, r
 		}
 		r.mu.Unlock()

@@ -327,7 +327,7 @@ func TestSenderThatFloodsALargeRingWaits(t *testing.T) {
 			write(seq)
 		}
 	}()
-	for !goroutineIn("sync.Cond.Wait", "(*Ring).helpIfFarBehind") { // waiting for another goroutine's walk
+	for !goroutineIn("sync.Cond.Wait", "(*Ring).helpFinishWalk") { // waiting for another goroutine's walk
 		select {
 		case <-written:
 			t.Fatal("nothing was waited for")
@@ -394,7 +394,7 @@ func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
 	elsewhere()
 	until(r, func() bool { return r.walk.walkers == 2 && len(r.walk.remaining) <= len(members)-visitBatch-largeRing }) // the thread is at the other held member
 	first()
-	for !goroutineIn("sync.Cond.Wait", "(*Ring).helpIfFarBehind") {
+	for !goroutineIn("sync.Cond.Wait", "(*Ring).helpFinishWalk") {
 		runtime.Gosched()
 	}
 	end()

@@ -1,56 +1,76 @@
 package fanout
 
 import (
+	"math"
 	"sync"
-
-	"positivity-exchange/comms/rawconn"
 )
 
-// visitBatch is how many subscribers a goroutine writes to before it takes the ring's lock again, to pick up newer
-// events and claim the next batch of subscribers.
+// A walk is one pass over a ring's subscribers, which writes the pending events to each. A ring has at most one walk at a
+// time. Usually the caller of Wake performs all of it. For a large ring, several goroutines share it: each claims the next
+// few subscribers, and the last one to finish ends the walk. Wake during a walk requests another, which begins when this one
+// ends. The goroutine that ends a walk must therefore check for work again, and perform or queue it.
+
+// visitBatch is how many subscribers a goroutine claims at once. Between batches it takes the ring's lock, and picks up
+// newer events.
 const visitBatch = 8
 
-// walksByCaller is how many consecutive walks the caller of Ring.Wake performs itself before it
-// hands the ring to walkThreads. It is limited because the caller has its own session to serve, and because long
-// walks delay the other sessions that run on the caller's OS thread.
+// noLimit makes visitSubscribers continue until all subscribers are claimed.
+const noLimit = math.MaxInt
+
+// walksByCaller is how many consecutive walks the caller of Ring.Wake performs itself before it hands the ring to
+// walkThreads. It is limited because the caller has its own session to serve, and because long walks delay the other
+// sessions that run on the caller's OS thread.
 const walksByCaller = 4
 
-// A walk is one pass over a ring's subscribers, which writes the pending events to each. Several
-// goroutines may share the work. Ring.mu guards it.
-type walk struct {
-	active          bool      // a walk is in progress, or is waiting for a thread
-	countedAsMedium bool      // it has from mediumRing to largeRing subscribers, and counts in walkThreads.mediumWalks
-	remaining       []*cursor // subscribers that this walk has yet to write to
-	visited         bool      // this walk has begun writing to subscribers
-	again           bool      // Wake was called during this walk, so another must follow
-	queued          bool      // the ring is in walkThreads.waiting
-	walkers         int       // number of goroutines currently writing to subscribers
-	done            sync.Cond // signaled when a walk ends
+// walkPhase is the progress of a ring's walk.
+type walkPhase int
 
-	startEnd  uint64 // the buffer's end offset when the walk started
-	startHead uint64 // the newest sequence number when the walk started
+const (
+	noWalk      walkPhase = iota
+	walkWaiting           // no goroutine has claimed a subscriber yet
+	walkWriting
+)
+
+// walk is the state of a ring's current walk. Ring.mu guards it.
+type walk struct {
+	phase     walkPhase
+	remaining []*cursor // subscribers that no goroutine has claimed yet
+	walkers   int       // number of goroutines that are writing to the subscribers they have claimed
+	again     bool      // Wake was called during this walk, so another must follow
+	startEnd  uint64    // the buffer's end offset when the walk began
+	startHead uint64    // the newest sequence number when the walk began
+
+	queued          bool // the ring is in walkThreads.waiting
+	countedAsMedium bool // the walk counts in walkThreads.mediumWalks
+
+	ended uint64    // number of walks that have ended
+	done  sync.Cond // signaled when a walk ends
 }
 
-// Wake starts a walk: a pass over the subscribers that writes the appended events to each. It performs the walk
-// itself or hands it to walkThreads. Call it once per commit to storage, without holding locks. If a walk is in
-// progress, Wake schedules another. It never waits for a slow connection, but does wait for a walk that has fallen
-// far behind the appended events.
+// hasWork reports whether a goroutine could claim a subscriber now.
+func (w *walk) hasWork() bool { return len(w.remaining) > 0 }
+
+// Wake delivers the appended events to the subscribers, itself or through walkThreads. Call it once per commit to storage,
+// without holding locks. It never waits for a slow connection, but does wait for a walk that has fallen far behind.
 func (r *Ring) Wake() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.walk.active {
+	if r.walk.phase != noWalk {
 		r.walk.again = true
-		r.helpIfFarBehind()
+		if r.isFarBehind() {
+			r.helpFinishWalk()
+		}
 		return
 	}
 	r.beginWalk()
-	for walks := 0; len(r.walk.remaining) > 0; walks++ {
+	// The loop repeats only if another goroutine has called Wake in the meantime.
+	for walks := 0; r.walk.hasWork(); walks++ {
 		if r.shouldHandOff(walks) {
 			if isQueued := r.pool.threads.enqueue(r); isQueued {
 				return
 			}
 		}
-		r.visitSubscribers(len(r.walk.remaining)) // If events have arrived meanwhile, this begins the next walk.
+		r.visitSubscribers(noLimit)
 	}
 }
 
@@ -59,80 +79,62 @@ func (r *Ring) Wake() {
 // threads, where their events share writes. The caller holds r.mu.
 func (r *Ring) shouldHandOff(walks int) bool {
 	isLarge := len(r.walk.remaining) >= largeRing
-	competes := r.walk.countedAsMedium && r.pool.threads.mediumWalks.Load() > 1
-	return isLarge || competes || walks >= walksByCaller
+	isOneOfSeveralMedium := r.walk.countedAsMedium && r.pool.threads.mediumWalks.Load() > 1
+	return isLarge || isOneOfSeveralMedium || walks >= walksByCaller
 }
 
-// helpIfFarBehind takes part in the current walk, and waits for it to finish, if the ring is at
-// risk of dropping undelivered events. Every subscriber would have to read those from storage. Waiting applies
-// backpressure to a sender that floods a large room. The caller holds r.mu.
-func (r *Ring) helpIfFarBehind() {
+// isFarBehind reports whether so much was appended during the current walk that the ring may soon drop undelivered events.
+// Every subscriber would have to read those from storage. The caller holds r.mu.
+func (r *Ring) isFarBehind() bool {
 	bytesBehind := r.events.end - r.walk.startEnd
 	recordsBehind := r.events.head - r.walk.startHead
-	if bytesBehind < ringBytes/4 && recordsBehind < ringEntries/4 {
-		return
+	return bytesBehind >= ringBytes/4 || recordsBehind >= ringEntries/4
+}
+
+// helpFinishWalk takes part in the current walk, and returns when that has ended. This slows down a sender that floods a
+// large room. The next walk is left to walkThreads. The caller holds r.mu.
+func (r *Ring) helpFinishWalk() {
+	w := &r.walk
+	endedBefore := w.ended
+	r.visitSubscribers(noLimit)
+	for w.ended == endedBefore { // Other goroutines are still writing to the subscribers that they have claimed.
+		w.done.Wait()
 	}
-	r.visitSubscribers(len(r.walk.remaining))
-	r.awaitOtherWalkers()
-	if hasBegunNextWalk := len(r.walk.remaining) > 0; hasBegunNextWalk {
+	if w.hasWork() {
 		r.pool.threads.enqueue(r)
 	}
 }
 
-// awaitOtherWalkers waits until no goroutine writes to subscribers, or a walk with newer events has begun. The caller
-// holds r.mu.
-func (r *Ring) awaitOtherWalkers() {
-	awaitedEnd := r.walk.startEnd
-	for r.walk.walkers > 0 && r.walk.startEnd == awaitedEnd {
-		if len(r.walk.remaining) > 0 { // The walk was restarted without new events, and has subscribers to write to again.
-			r.visitSubscribers(len(r.walk.remaining))
-		} else {
-			r.walk.done.Wait()
-		}
-	}
-}
-
-// countMediumWalk updates walkThreads.mediumWalks when a walk starts or ends. The caller holds r.mu.
-func (r *Ring) countMediumWalk() {
-	n := len(r.walk.remaining)
-	switch medium := n >= mediumRing && n < largeRing; {
-	case medium && !r.walk.countedAsMedium:
-		r.walk.countedAsMedium = true
-		r.pool.threads.mediumWalks.Add(1)
-	case !medium && r.walk.countedAsMedium:
-		r.walk.countedAsMedium = false
-		r.pool.threads.mediumWalks.Add(-1)
-	}
-}
-
-// beginWalk starts a walk over all subscribers. The caller holds r.mu.
+// beginWalk begins a walk over all subscribers, if there are any. The caller holds r.mu.
 func (r *Ring) beginWalk() {
-	w := &r.walk
-	w.active = len(r.subscribers) > 0
-	w.again, w.visited = false, false
-	w.startEnd, w.startHead = r.events.end, r.events.head
-	w.remaining = r.subscribers
-	r.subscribersShared = w.active // Joins and leaves must now copy the list.
-	r.countMediumWalk()
+	r.walk.again = false
+	r.walk.startEnd = r.events.end
+	r.walk.startHead = r.events.head
+	if len(r.subscribers) == 0 {
+		r.clearWalk()
+		return
+	}
+	r.walk.phase = walkWaiting
+	r.walk.remaining = r.subscribers
+	r.subscribersShared = true // Joins and leaves must now copy the list.
+	r.setMedium(mediumRing <= len(r.subscribers) && len(r.subscribers) < largeRing)
 }
 
-// visitSubscribers takes up to n subscribers from the current walk, and writes the pending events to each, including
-// any appended in the meantime. The last goroutine to finish ends the walk. If events arrived during the walk, that
-// goroutine begins a new walk, which its caller must carry out or queue for a thread. The caller holds r.mu, which is
-// released during the writes.
+// visitSubscribers claims up to n subscribers of the current walk, and writes the pending events to each. If they were the
+// last, it ends the walk. The caller holds r.mu, which is released during the writes.
 func (r *Ring) visitSubscribers(n int) {
 	w := &r.walk
-	if w.again && !w.visited {
-		r.beginWalk() // No subscriber was visited yet, so restart the walk to include the newer events.
+	if w.phase == walkWaiting && w.again {
+		r.beginWalk() // Nothing was written yet, so one walk can replace this one and the next.
 	}
-	tail := r.tail()
+	w.phase = walkWriting
 	w.walkers++
-	w.visited = true
-	for n > 0 && len(w.remaining) > 0 {
+	tail := r.tail()
+	for n > 0 && w.hasWork() {
 		batch := w.remaining[:min(visitBatch, n, len(w.remaining))]
 		w.remaining = w.remaining[len(batch):]
 		n -= len(batch)
-		if r.events.end != tail.end {
+		if hasNewEvents := r.events.end != tail.end; hasNewEvents {
 			tail = r.tail()
 		}
 		r.mu.Unlock()
@@ -142,98 +144,39 @@ func (r *Ring) visitSubscribers(n int) {
 		r.mu.Lock()
 	}
 	w.walkers--
-	if w.walkers == 0 && len(w.remaining) == 0 {
-		r.finishWalk()
+	if w.walkers == 0 && !w.hasWork() {
+		r.endWalk()
 	}
 }
 
-// finishWalk ends a walk, and begins the next if Wake was called meanwhile. A walk that has just begun is recognized by
-// its remaining subscribers. The caller holds r.mu.
-func (r *Ring) finishWalk() {
-	w := &r.walk
-	if w.again {
+// endWalk ends the current walk, and begins the next if Wake was called meanwhile. The caller holds r.mu.
+func (r *Ring) endWalk() {
+	r.walk.ended++
+	r.walk.done.Broadcast()
+	if r.walk.again {
 		r.beginWalk()
 	} else {
-		w.active = false
-		w.remaining = nil
-		r.subscribersShared = false
-		r.countMediumWalk()
+		r.clearWalk()
 	}
-	w.done.Broadcast()
 }
 
-// ringTail is a snapshot of a ring's newest chunk, which allows writing to most subscribers without the ring's lock.
-type ringTail struct {
-	events           segment
-	start            uint64 // offset of events.data[0] in the ring's eventBuffer
-	end              uint64 // offset after the last byte
-	otherRingsQueued bool   // other rings are queued for walkThreads, so they also have unwritten events
+// clearWalk leaves the ring without a walk. The caller holds r.mu.
+func (r *Ring) clearWalk() {
+	r.walk.phase = noWalk
+	r.walk.remaining = nil
+	r.subscribersShared = false
+	r.setMedium(false)
 }
 
-// tail returns a snapshot of the newest chunk. The caller holds r.mu.
-func (r *Ring) tail() ringTail {
-	e := &r.events
-	last := e.newestChunk()
-	if last == nil {
-		return ringTail{start: e.end, end: e.end}
-	}
-	start := max(last.base, e.start)
-	return ringTail{events: e.slice(start, e.end), start: start, end: e.end, otherRingsQueued: r.pool.threads.hasWaiting()}
-}
-
-// writeTo is the fast path that writes the unsent part of the tail to one subscriber. If the connection has anything
-// else pending, it falls back to writeNow.
-func (t *ringTail) writeTo(c *cursor) {
-	out := c.out
-	out.mu.Lock()
-	defer out.mu.Unlock()
-	isUpToDate := c.offset >= t.end && !c.offsetUnknown
-	if !c.attached || isUpToDate { // A subscriber is attached once its join reply is written.
+// setMedium records whether the ring has a walk of medium size, for shouldHandOff of all rings. The caller holds r.mu.
+func (r *Ring) setMedium(isMedium bool) {
+	if isMedium == r.walk.countedAsMedium {
 		return
 	}
-	out.ringsDirty = true // Whoever writes to the connection next must look for unwritten events in its rings.
-	if !out.acquireWriterRole() {
-		return // Another goroutine is writing, and sends these events too.
-	}
-	// If other rings are waiting for a thread, combine their events for this connection into the same write, unless
-	// the connection has so many rings that scanning them costs more than it saves.
-	gathers := t.otherRingsQueued && len(out.cursors) > 1 && len(out.cursors) <= maxGathered
-	canWriteDirectly := out.descriptor.raw != nil && !out.hasDataBeforeRings()
-	if gathers || !canWriteDirectly || !t.suffices(c) {
-		out.writeNow()
+	r.walk.countedAsMedium = isMedium
+	if isMedium {
+		r.pool.threads.mediumWalks.Add(1)
 	} else {
-		t.writeDirectly(c)
+		r.pool.threads.mediumWalks.Add(-1)
 	}
-}
-
-// writeDirectly writes all that a subscriber lacks with one system call that does not block. The caller holds the
-// connection's writer role, which this gives up or passes on, and its mu, which is released during the write.
-func (t *ringTail) writeDirectly(c *cursor) {
-	out := c.out
-	unsent := t.events
-	unsent.data = unsent.data[c.offset-t.start:]
-	unsent.offset = c.offset
-	out.writeAgain, out.ringsDirty = false, false // Events that arrive during the write set these again.
-	out.writer.mode = modeNonBlocking
-	out.mu.Unlock()
-	n, err := out.write(unsent.data)
-	out.mu.Lock()
-	out.partial = c.advance(unsent, n)
-	switch {
-	case err == rawconn.ErrWouldBlock:
-		out.ringsDirty = true // The rest is still unwritten.
-		out.writeInGoroutine()
-	case err != nil:
-		out.failWriting(err)
-	case out.writeAgain:
-		out.writeNow()
-	default:
-		out.finishWriting()
-	}
-}
-
-// suffices reports whether all that a subscriber lacks is in the tail, and can be written as it is.
-func (t *ringTail) suffices(c *cursor) bool {
-	needsRepair := c.offsetUnknown || c.missedNotices
-	return !needsRepair && c.offset >= max(t.start, c.joinedAt)
 }

@@ -76,7 +76,7 @@ func (r *Ring) add(seq uint64, event []byte) {
 func (r *Ring) ReleaseIfIdle() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.events.end == r.events.endAtLastCheck && !r.walk.active {
+	if r.events.end == r.events.endAtLastCheck && r.walk.phase == noWalk {
 		r.events.dropAll()
 	}
 	r.events.endAtLastCheck = r.events.end
