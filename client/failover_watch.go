@@ -8,10 +8,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// failoverWatch tracks which shard the router is monitoring for a room. The session reports the room's shard to the
-// router, which notifies the session when that shard is gone.
+// failoverWatch tracks which shard the router is watching for a room. The router notifies the session when that shard is
+// gone. It watches the shard that it has last named for the room, or that the session has reported since.
 type failoverWatch struct {
-	addr            string    // address of the watched shard; empty if none
+	addr            string    // the shard that the router watches once it has read all reports; empty if a report is needed
 	routerDisagrees bool      // the router located the room at a shard other than the reported one
 	reportAt        time.Time // earliest time to tell the router the room's shard again, after a rejection
 	stuckQueryAt    time.Time // when the room was last located because a record was stuck
@@ -29,16 +29,8 @@ func (r *room) reportShard() {
 	router := r.session.routers.current
 	if router != nil && r.shard != nil && r.watch.addr != r.shard.addr {
 		r.watch.addr = r.shard.addr
-		r.locate(router, r.watch.addr)
+		router.sendLocate(comms.Locate{Room: r.name, At: r.shard.addr}) // A Locate with an address is a report.
 	}
-}
-
-// locate asks the router which shard owns the room. If joinedAt is not empty, it instead tells the router that the
-// room is joined at that address. The request needs no callback: router_connections.go passes the response to every
-// Locate command, also the application's, to handleLocateResponse.
-func (r *room) locate(router *link, joinedAt string) {
-	locate := comms.Locate{Room: r.name, At: joinedAt}
-	router.ask(&request{command: locate, room: r.name, response: comms.Located{}, done: func(comms.Event) {}})
 }
 
 // stepFailoverWatch tells the router the room's shard again, if the router rejected that before and the pause is over.
@@ -49,7 +41,7 @@ func (r *room) stepFailoverWatch(now time.Time) {
 	}
 	if router := r.session.routers.current; router != nil && r.isStuck(now) {
 		r.watch.stuckQueryAt = now
-		r.locate(router, "")
+		router.sendLocate(comms.Locate{Room: r.name})
 	}
 }
 
@@ -81,24 +73,23 @@ func (r *room) handleReportResponse(reportedAddr string, e comms.Event) {
 // handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
 func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	s, from := r.session, r.shard
-	// While a report is on its way, the notice may be about a shard that the room has already left. The room follows the
-	// notice anyway, but must not blame its current shard then.
-	routerKnowsShard := !router.hasPendingShardReport(r.name)
-	isAboutCurrentShard := routerKnowsShard && from != nil && from.addr == r.watch.addr
-	if routerKnowsShard {
+	// The notice does not name the shard that is gone. That is the watched one, unless the notice has crossed a report.
+	goneAddr := ""
+	if !router.hasPendingShardReport(r.name) {
+		goneAddr = r.watch.addr
 		r.watch.addr = e.Addr // The router now watches the new shard.
 	}
-	if from != nil && from.serves(e.Addr) {
+	if isAlreadyThere := from != nil && from.serves(e.Addr); isAlreadyThere {
 		return
 	}
-	var pause time.Duration
+	var pause time.Duration // keeps the clients of a failed shard from reconnecting all at once
 	if e.Spread > 0 {
 		pause = rand.N(milliseconds(e.Spread))
 	}
 	delete(s.shards.suspects, e.Addr) // The router reports the new shard as alive.
 	r.moveTo(e.Addr, time.Now().Add(pause))
-	if isAboutCurrentShard {
-		s.markSuspect(from, suspectJoinTimeout) // The old shard is gone, though the new shard may not know that yet.
+	if from != nil && from.addr == goneAddr {
+		s.markSuspect(from, suspectJoinTimeout) // The new shard may not know yet, and redirect the room back there.
 	}
 }
 

@@ -24,7 +24,7 @@ func (r *room) findShard(now time.Time) {
 		r.joinAt(r.locating.hint, now)
 	case router != nil:
 		r.state, r.locating.askedAt = stateLocating, now
-		r.locate(router, "")
+		router.sendLocate(comms.Locate{Room: r.name})
 	case r.hasJoinedOnce() && len(shards) > 0: // Any shard either serves the room or redirects.
 		r.joinAt(shards[r.locating.failures%len(shards)], now)
 	}
@@ -67,4 +67,10 @@ func (r *room) handleLocated(addr string) {
 	// After a Locate query, the router watches the shard that it named. If the room is joined at another shard, tell
 	// the router to watch that one again.
 	r.reportShard()
+}
+
+// sendLocate sends a Locate command to a router. It needs no callback: router_connections.go passes the response to every
+// Locate command, also the application's, to handleLocateResponse.
+func (l *link) sendLocate(locate comms.Locate) {
+	l.ask(&request{command: locate, room: locate.Room, response: comms.Located{}, done: func(comms.Event) {}})
 }
