@@ -2,9 +2,10 @@
 // processes are gone. It does not decide which shard owns a partition; package ownership does that with its results.
 // Start with monitor.go.
 //
-// A process is gone if gossip considers it dead and its heartbeat has stopped. Neither is enough alone: gossip fails
-// when the network between nodes does, and heartbeats fail when storage does. Classify is that rule as a pure
-// function, which the model in the tests of package ownership calls.
+// A process is gone if gossip considers it dead and its heartbeat has stopped. Both are required, because gossip fails
+// when the network between nodes does, and heartbeats fail when storage does. Only a process that has no entry in the
+// registry is judged by gossip alone. Classify is that rule as a pure function, which the model in the tests of package
+// ownership calls.
 //
 // The registry has three other uses. It keeps node names unique (Monitor.Register), shows whether a node uses the same
 // storage (same_storage_check.go), and carries requests for partitions between shards that cannot reach each other

@@ -338,11 +338,16 @@ func (c *Monitor) Status(boot string) (gone, stalled bool) {
 	if err != nil {
 		return false, false
 	}
-	if !found {
-		return Classify(c.alive(boot), false, false, false)
+	heartbeat := Beating
+	switch {
+	case !found:
+		heartbeat = Unregistered
+	case c.silent(e, true):
+		heartbeat = Silent
+	case c.silent(e, false):
+		heartbeat = Unchanged
 	}
-	silent := c.silent(e, true)
-	return Classify(c.alive(boot), true, silent, silent || c.silent(e, false))
+	return Classify(c.alive(boot), heartbeat)
 }
 
 // IsBeatingNow rereads a process's entry, and reports whether its heartbeat changed recently.

@@ -40,14 +40,15 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	if h != nil && k.Fresh(partition, h.Epoch) { // This is the normal case, which needs no I/O.
 		return *h, nil
 	}
-	// After a late heartbeat, only the owner record shows whether this shard is still the owner. If this shard cannot
-	// reach storage, it tries that read only briefly, and then sends the client to its replacement.
-	where, hasReplacement := k.replacementShard(partition)
-	if h != nil && k.recheckBriefly(ctx, partition, hasReplacement) {
-		return *h, nil
+	// After a late heartbeat, only the owner record shows whether this shard is still the owner.
+	if replacement, isWithdrawn := k.replacementShard(partition); isWithdrawn {
+		if h != nil && k.recheckBriefly(ctx, partition) {
+			return *h, nil
+		}
+		return Holding{}, &RedirectError{replacement}
 	}
-	if hasReplacement {
-		return Holding{}, &RedirectError{where}
+	if h != nil && k.recheck(ctx, partition) {
+		return *h, nil
 	}
 
 	waiting, cancel := context.WithTimeout(ctx, lockTimeout)
@@ -100,12 +101,11 @@ func (k *Manager) HoldIfVacant(ctx context.Context, partition int) (Holding, err
 	return k.acquire(ctx, partition, v)
 }
 
-// replacementShard returns the shard that the table assigns a partition to, if this shard cannot reach
-// storage and another should serve the partition. Clients are redirected there immediately instead of waiting for
-// storage.
+// replacementShard returns the shard that should serve a partition because this one has withdrawn from the table, which
+// it does while it cannot reach storage (withdrawal.go). Clients are redirected there instead of waiting for storage.
 func (k *Manager) replacementShard(partition int) (where Where, ok bool) {
 	self := k.gossip.Self()
-	if !self.Cut {
+	if canReachStorage := !self.Cut; canReachStorage {
 		return Where{}, false
 	}
 	to, ok := k.gossip.Table().Owner(partition)
@@ -125,7 +125,8 @@ func (k *Manager) acquireByRules(ctx context.Context, partition int) (Holding, e
 		case redirect:
 			return Holding{}, &RedirectError{where}
 		case releaseUnserved:
-			if err := k.log.Release(ctx, partition, v.record.Epoch, roomlog.Release{NextName: where.Name, NextAddr: where.Addr}); err != nil {
+			release := roomlog.Release{NextName: where.Name, NextAddr: where.Addr}
+			if err := k.log.Release(ctx, partition, v.record.Epoch, release); err != nil {
 				return Holding{}, err
 			}
 			return Holding{}, &RedirectError{where}
@@ -170,11 +171,11 @@ func (k *Manager) gatherDecisionInputs(ctx context.Context, partition int) (deci
 
 // askOwnerToYield asks the current owner to release a partition, and returns nil if it did.
 //
-// An unreachable owner takes several calls. The first failure advertises the request in this shard's heartbeats. Calls
-// during wantDelay then return ErrNotReady. A later failure redirects the client, if the owner still sends heartbeats.
+// If the owner is unreachable, this shard's heartbeats carry the request instead, and the client is told to retry. The
+// owner gets wantDelay to read the request there. If it has neither yielded nor died by then, the client is sent to it.
 func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
-	age, isAdvertised := k.monitor.Wants().Age(partition)
-	if isAdvertised && age < wantDelay {
+	sinceFirstFailure, hasFailedBefore := k.monitor.Wants().Age(partition)
+	if hasFailedBefore && sinceFirstFailure < wantDelay {
 		return ErrNotReady
 	}
 	// Wait only briefly: the owner may be frozen, and other commands are waiting for this partition's lock.
@@ -188,7 +189,7 @@ func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roo
 	if err != nil {
 		k.monitor.Wants().Add(partition)
 		k.logger.Debug("yield", "partition", partition, "owner", where.Name, "err", err)
-		if isAdvertised && k.monitor.IsBeatingNow(holder.Boot) {
+		if hasFailedBefore && k.monitor.IsBeatingNow(holder.Boot) {
 			// The owner is alive and unreachable from here, but the client may be able to reach it. If no client can,
 			// the owner sees no activity in the partition and releases it.
 			return &RedirectError{where}
@@ -207,7 +208,8 @@ func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roo
 // acquire takes a partition by compare-and-swap on the owner record in v. The caller holds partitionSlot.changing.
 func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) (Holding, error) {
 	start := k.monitor.Now()
-	to := roomlog.Owner{Epoch: roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.Wall)), Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
+	epoch := roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.Wall))
+	to := roomlog.Owner{Epoch: epoch, Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
 	s := &k.slots[partition]
 	s.writing.Store(true)
 	defer s.writing.Store(false)

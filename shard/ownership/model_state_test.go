@@ -309,7 +309,16 @@ func (m *model) judge(s *modelState, o, h int) (gone, quiet bool) {
 		silent = false // a and b share a process, whose heartbeat continues
 	}
 	alive := s.seesAlive(o, h)
-	gone, quiet = liveness.Classify(alive, s.hasFlag(h, listed), silent && s.hasFlag(o, beating), silent)
+	heartbeat := liveness.Beating
+	switch {
+	case !s.hasFlag(h, listed):
+		heartbeat = liveness.Unregistered
+	case silent && s.hasFlag(o, beating):
+		heartbeat = liveness.Silent
+	case silent:
+		heartbeat = liveness.Unchanged
+	}
+	gone, quiet = liveness.Classify(alive, heartbeat)
 	switch d := &m.design; {
 	case d.goneByGossip:
 		gone = !alive

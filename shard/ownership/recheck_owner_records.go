@@ -98,15 +98,11 @@ func (k *Manager) maxConfirmationAge() time.Duration {
 	return liveness.FreshnessWindow
 }
 
-// recheckBriefly is like recheck, but limits the read to peerTimeout if storageUnreachable is true. The read is still
-// worth trying then: if storage keeps the heartbeat registry in a separate stream, heartbeats can fail while owner
-// records are readable.
-func (k *Manager) recheckBriefly(ctx context.Context, partition int, storageUnreachable bool) bool {
-	if storageUnreachable {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, peerTimeout)
-		defer cancel()
-	}
+// recheckBriefly is recheck for a shard whose heartbeats fail, and gives up after peerTimeout. The read is worth trying: if
+// storage keeps the heartbeat registry in a separate stream, owner records may still be readable.
+func (k *Manager) recheckBriefly(ctx context.Context, partition int) bool {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
 	return k.recheck(ctx, partition)
 }
 
