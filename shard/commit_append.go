@@ -25,14 +25,14 @@ func (p *partition) append(ctx context.Context, epoch uint64, records []roomlog.
 		s.background.observeAppend(time.Since(began))
 	}
 	s.manager.HandleWriteError(err)
-	refuses := errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrLostTail)
-	// If the append was cancelled, its error is no evidence that storage is failing.
-	gaveUp := ctx.Err() != nil || s.ctx.Err() != nil
-	if (err == nil || refuses) && !gaveUp {
-		p.appends.rejections.Observe(err)
+	hasLostTail := errors.Is(err, roomlog.ErrLostTail)
+	isRejected := errors.Is(err, roomlog.ErrRefused) && !hasLostTail // for example, because the disk is full
+	isCancelled := ctx.Err() != nil || s.ctx.Err() != nil            // The result then says nothing about storage.
+	if (err == nil || isRejected) && !isCancelled {
+		p.appends.rejections.Observe(err) // logs when the rejections begin, and when they end
 	}
-	// Records are appended only to open rooms, so a missing room means that the log has lost data.
-	if errors.Is(err, roomlog.ErrLostTail) || errors.Is(err, roomlog.ErrNoRoom) {
+	hasLostRoom := errors.Is(err, roomlog.ErrNoRoom) // Records are appended only to rooms that were in the log.
+	if hasLostTail || hasLostRoom {
 		p.reacquire(epoch, err)
 	}
 	return err
@@ -54,7 +54,8 @@ func (p *partition) confirmOwnership(ctx context.Context) error {
 	epoch := p.epoch
 	p.mu.Unlock()
 	began := time.Now()
-	err := s.opts.Log.Append(ctx, p.id, epoch, nil) // p.append would take success to mean that a full disk has space.
+	// An append without records only checks the epoch. It bypasses p.append, because it succeeds even on a full disk.
+	err := s.opts.Log.Append(ctx, p.id, epoch, nil)
 	switch {
 	case err == nil:
 		p.appends.confirmedAt = began
@@ -77,7 +78,8 @@ func (p *partition) reacquire(epoch uint64, lost error) {
 		return
 	}
 	s := p.server
-	s.logger.Warn("storage has lost its newest records. The shard reloads the partition's rooms and notifies clients of the loss. Look for a disk failure, or for a crash in the NATS servers' logs", "partition", p.id, "epoch", epoch, "err", lost)
+	s.logger.Warn("storage has lost its newest records. The shard reloads the partition's rooms and notifies clients of "+
+		"the loss. Look for a disk failure, or for a crash in the NATS servers' logs", "partition", p.id, "epoch", epoch, "err", lost)
 	s.wg.Go(func() {
 		_, err := s.manager.Reacquire(s.ctx, p.id, epoch)
 		if err != nil {
@@ -87,13 +89,15 @@ func (p *partition) reacquire(epoch uint64, lost error) {
 			s.logger.Warn("cannot reacquire a partition to reload its rooms after storage lost records", "partition", p.id, "err", err)
 			return
 		}
+		// The old epoch has ended, whether this shard or another has the new one. Fenced discards the rooms of that epoch.
 		s.manager.Fenced(p.id, epoch)
 	})
 }
 
 // reportFenced tells the ownership manager that the log rejected an append because the partition has another owner.
 func (p *partition) reportFenced(epoch uint64, records int) {
-	p.server.logger.Warn("append refused: the partition has another owner. No acknowledged messages are lost. Clients resend unacknowledged messages to the new owner automatically", "partition", p.id, "epoch", epoch, "records", records)
+	p.server.logger.Warn("append refused: the partition has another owner. No acknowledged messages are lost. Clients "+
+		"resend unacknowledged messages to the new owner automatically", "partition", p.id, "epoch", epoch, "records", records)
 	p.server.manager.Fenced(p.id, epoch)
 }
 

@@ -18,17 +18,34 @@ const (
 // of the rooms that have connected users. The next owner need not read those records if the log still ends with them.
 // Their text is omitted, because a message may be deleted later and must not survive in the owner record.
 //
-// The two owners' clocks may differ, so all times are interpreted relative to the time of writing, which is Deadline
-// minus moveGrace.
+// The two owners' clocks may differ, so the next owner uses only the distance of each time from writtenAt.
 type handover struct {
-	Deadline     int64                       `json:"deadline"`           // Unix milliseconds until which the users in Rooms count as present
-	Rooms        map[string][]string         `json:"rooms"`              // connected users, by room
-	Away         map[string]map[string]int64 `json:"away,omitempty"`     // deadlines of disconnected users who still count as present, by room
-	UnknownUntil int64                       `json:"silent,omitempty"`   // until this time, users missing from Rooms and Away may also be present
-	Unerased     int64                       `json:"unerased,omitempty"` // when the oldest unerased text was deleted; 0 if there is none, or the writer is an older version
+	// Deadline is the time until which the users in Rooms count as present. All times are in Unix milliseconds.
+	Deadline int64 `json:"deadline"`
+	// Rooms holds the connected users, by room.
+	Rooms map[string][]string `json:"rooms"`
+	// Away holds the deadlines of the disconnected users who still count as present, by room and user.
+	Away map[string]map[string]int64 `json:"away,omitempty"`
+	// UnknownUntil is the time until which users that are missing from Rooms and Away may also be present.
+	UnknownUntil int64 `json:"silent,omitempty"`
+	// Unerased is when the oldest unerased text was deleted. It is 0 if there is none, or the writer is an older version.
+	Unerased int64 `json:"unerased,omitempty"`
 	// Tails holds each room's newest records. Its JSON key is not "ends", because shards of the first release read that
 	// key and expect records with text.
 	Tails map[string][]room.HandoverRecord `json:"tails,omitempty"`
+}
+
+// writtenAt returns when the handover was written, in Unix milliseconds by the writer's clock.
+func (h *handover) writtenAt() int64 { return h.Deadline - moveGrace.Milliseconds() }
+
+// remaining returns how much time was left until one of the handover's deadlines when it was written. If the handover is
+// older than clock skew can explain, it has waited in storage, and its age is subtracted.
+func (h *handover) remaining(deadline int64, now time.Time) time.Duration {
+	left := time.Duration(deadline-h.writtenAt()) * time.Millisecond
+	if age := now.Sub(time.UnixMilli(h.writtenAt())); age > moveGrace+comms.ClockSkew {
+		left -= age
+	}
+	return min(left, moveGrace)
 }
 
 // writeHandover encodes the handover of a paused partition, omitting what does not fit. The caller holds mu.
@@ -46,7 +63,7 @@ func (p *partition) writeHandover(now time.Time) []byte {
 	if !p.erase.since.IsZero() {
 		h.Unerased = at(p.erase.since)
 	}
-	away := func(name string, users map[string]time.Time) {
+	addAway := func(name string, users map[string]time.Time) {
 		for u, until := range users {
 			if !until.After(now) {
 				continue
@@ -58,16 +75,16 @@ func (p *partition) writeHandover(now time.Time) []byte {
 		}
 	}
 	for name, users := range p.disconnected.until {
-		away(name, users)
+		addAway(name, users)
 	}
 	space := maxTails
 	for name, r := range p.rooms {
-		away(name, r.DisconnectedUsers())
-		seated := r.ConnectedUsers()
-		if len(seated) == 0 {
+		addAway(name, r.DisconnectedUsers())
+		connected := r.ConnectedUsers()
+		if len(connected) == 0 {
 			continue
 		}
-		h.Rooms[name] = seated
+		h.Rooms[name] = connected
 		if tail, size := r.Tail(); 0 < size && size <= space {
 			h.Tails[name] = tail
 			space -= size
@@ -92,33 +109,22 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 	if len(b) == 0 || json.Unmarshal(b, &h) != nil {
 		return
 	}
-	grace := moveGrace.Milliseconds()
-	written := h.Deadline - grace // when the handover was written, by the previous owner's clock
 	if h.Unerased > 0 {
-		p.inheritErasure(now.Add(time.Duration(h.Unerased-written)*time.Millisecond), now)
-	}
-
-	// Each user gets the time that remained when the handover was written, so the owners' clocks need not agree. But if
-	// the handover is too old for clock skew to explain, its deadlines count by this shard's clock, and have passed.
-	origin := written
-	if isOld := now.UnixMilli()-written > grace+comms.ClockSkew.Milliseconds(); isOld {
-		origin = now.UnixMilli()
-	}
-	until := func(deadline int64) time.Time {
-		return now.Add(time.Duration(min(deadline-origin, grace)) * time.Millisecond)
+		age := time.Duration(h.writtenAt()-h.Unerased) * time.Millisecond
+		p.inheritErasure(now.Add(-age), now)
 	}
 	for name, users := range h.Rooms {
 		for _, u := range users {
-			p.disconnected.add(name, u, until(h.Deadline))
+			p.disconnected.add(name, u, now.Add(h.remaining(h.Deadline, now)))
 		}
 	}
 	for name, users := range h.Away {
 		for u, deadline := range users {
-			p.disconnected.add(name, u, until(deadline))
+			p.disconnected.add(name, u, now.Add(h.remaining(deadline, now)))
 		}
 	}
-	if h.UnknownUntil > origin {
-		p.disconnected.unknownUntil = until(h.UnknownUntil)
+	if left := h.remaining(h.UnknownUntil, now); h.UnknownUntil > 0 && left > 0 {
+		p.disconnected.unknownUntil = now.Add(left)
 	}
 	p.prefetched.tails = h.Tails
 }

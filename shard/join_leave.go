@@ -1,118 +1,48 @@
 package shard
 
 import (
-	"time"
-
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
-	"positivity-exchange/comms/server/clocks"
 	"positivity-exchange/shard/room"
-)
-
-var (
-	errAfterTooHigh = &comms.Error{
-		Code:    comms.CodeBadRange,
-		Message: "field \"after\" is greater than the room's newest sequence number; join without this field",
-	}
-	errUnconfirmed = &comms.Error{
-		Code:    comms.CodeNotReady,
-		Message: "the server cannot confirm that it still serves the room; try again",
-		Retry:   200,
-	}
 )
 
 // join subscribes the session to a room's new records, or to all records after c.After. If a router joins on behalf of
 // a relayed client, that client is added to a room that the router has already joined.
 //
-// Usually the loop runs once. Reading storage requires releasing the partition's lock, after which the room may have
-// changed or moved, so each read is followed by another pass.
+// Usually the loop runs once. If the client's position must be looked up in storage (resume_point.go), the partition's lock
+// is released for that. The room may change or move meanwhile, so the loop enters it again.
 func (req request) join(c comms.JoinRoom) {
-	s := req.session
 	if _, confined := req.actor.BotOwner(); confined && comms.IsPersonal(c.Room) {
 		c.After = nil // The earlier records name the bot's former private rooms.
 	}
-	var fromLog resumePoint  // what an earlier pass has found in the log
-	var confirmed *partition // the partition whose ownership an earlier pass has confirmed
+	search := resumeSearch{session: req.session, command: c}
 	for {
-		p, r, _, err := req.actor.enterRoom(c.Room, room.ActJoin)
+		p, r, _, err := req.actor.enterRoom(c.Room, room.ActJoin) // returns with p.mu held
 		if err != nil {
 			req.reject(err, c.Room)
 			return
 		}
-		isAhead := c.After != nil && c.After.Seq > r.Head().Seq
-		contradictsClient := isAhead || fromLog.historyLost
-		if contradictsClient && confirmed != p {
-			// The client has seen records that this shard cannot find. The shard may have been replaced, or its reads
-			// may be outdated, so it rules out both first.
-			p.mu.Unlock()
-			s.out.Flush()
-			if err := p.confirmOwnership(s.ctx); err != nil && !p.hasEnded() {
-				req.reject(errUnconfirmed, c.Room)
-				return
-			}
-			confirmed = p
-			fromLog = resumePoint{} // The earlier read may have been outdated, so repeat it.
-			continue
-		}
-		if isAhead && c.After.Epoch == 0 { // With an epoch, findResumePoint finds the last record that both have.
-			p.mu.Unlock()
-			req.reject(errAfterTooHigh, c.Room)
-			return
-		}
-		if from, isKnown := r.knownResumePoint(c.After, fromLog); isKnown {
+		step, from := search.nextStep(r)
+		if step == resumeNow {
 			req.joinLocked(p, r, c, from)
 			p.mu.Unlock()
 			return
 		}
-
 		first := r.First()
 		p.mu.Unlock()
-		s.out.Flush()
-		after, historyLost, err := p.findResumePoint(s, c, first)
+		switch step {
+		case confirmOwner:
+			err = search.confirmOwner(p)
+		case searchLog:
+			err = search.searchLog(r, first)
+		case rejectPosition:
+			err = errAfterTooHigh
+		}
 		if err != nil {
-			req.reject(storageError(err, c.Room), c.Room)
+			req.reject(err, c.Room)
 			return
 		}
-		fromLog = resumePoint{room: r, after: after, historyLost: historyLost}
 	}
-}
-
-// resumePoint is the position from which a joining session continues.
-type resumePoint struct {
-	room        *openRoom // the other fields are valid only while this room stays loaded
-	after       uint64    // sequence of the last record that the session has seen and that the log has not lost
-	historyLost bool      // the session saw records that were lost, or its last record has expired
-}
-
-// knownResumePoint returns where a session that has seen a position continues. isKnown is false if that requires
-// findResumePoint, whose earlier result is fromLog. The caller holds the partition's mu.
-func (r *openRoom) knownResumePoint(seen *comms.Position, fromLog resumePoint) (from resumePoint, isKnown bool) {
-	if hasExpired := seen != nil && seen.Seq < r.First(); hasExpired {
-		return resumePoint{room: r, after: r.First() - 1, historyLost: true}, true
-	}
-	if after, isInMemory := r.ResumeAfter(seen); isInMemory {
-		return resumePoint{room: r, after: after}, true
-	}
-	hasValidRead := fromLog.room == r // The log was read, and the room has stayed loaded since.
-	return fromLog, hasValidRead
-}
-
-// findResumePoint reads the log to find the resume point when Room.ResumeAfter cannot. first is the sequence of the
-// room's oldest record, or 0. The caller must not hold p.mu.
-func (p *partition) findResumePoint(s *session, c comms.JoinRoom, first uint64) (after uint64, historyLost bool, err error) {
-	epochAt := func(seq uint64) (uint64, error) {
-		record, err := p.readRecord(s.ctx, c.Room, seq)
-		if record == nil {
-			return 0, err
-		}
-		return record.Epoch, nil
-	}
-	epoch, err := epochAt(c.After.Seq)
-	if err != nil || epoch == c.After.Epoch {
-		return c.After.Seq, false, err
-	}
-	after, err = clocks.LastShared(*c.After, first, time.Now(), epochAt)
-	return after, true, err
 }
 
 // joinLocked adds the session's user to the room, sends the response, and attaches the session to the room's event
@@ -185,7 +115,8 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 func (req request) joinRelayed(p *partition, r *openRoom, from resumePoint) {
 	a := req.actor
 	if !r.subscribers[req.session] {
-		req.reject(&comms.Error{Code: comms.CodeNotJoined, Message: "the router has not joined this room; a router must join a room before it can relay clients to that room"}, r.Name())
+		const message = "the router has not joined this room; a router must join a room before it can relay clients to that room"
+		req.reject(&comms.Error{Code: comms.CodeNotJoined, Message: message}, r.Name())
 		return
 	}
 	if h, _ := req.session.server.opts.Accounts.Webhook(a.Key); h.Reads {

@@ -24,7 +24,7 @@ func (s *session) submitFromReadBuffer(v comms.SendView) {
 
 	a := s.actorFor(comms.Person{Seat: v.Seat})
 	rec := roomlog.Record{Room: all[:idAt], Kind: roomlog.KindMessage, User: a.User, ID: all[idAt:contentAt], Content: all[contentAt:]}
-	a.submit(rec, room.Resend{Again: v.Again, Seen: v.Seen})
+	a.submit(rec, room.Attempt{Again: v.Again, Seen: v.Seen})
 }
 
 // submit queues a message or topic from an actor. Only the session's reader goroutine calls it, which keeps an
@@ -33,26 +33,26 @@ func (s *session) submitFromReadBuffer(v comms.SendView) {
 //
 // A resent message may be stored already. The room remembers its newest messages, and acknowledges their duplicates. If
 // the first copy could be older than those, submit searches the log, and then offers the message to the room again.
-func (a *actor) submit(rec roomlog.Record, resend room.Resend) {
-	if !resend.Again {
+func (a *actor) submit(rec roomlog.Record, attempt room.Attempt) {
+	if !attempt.Again {
 		a.dedup = nil
 	}
 	a.session.enableStamps() // This does something only once per shard, for the bot API.
 	for {
-		p, r := a.lockRoomOrReject(&rec, resend)
+		p, r := a.lockRoomOrReject(&rec, attempt)
 		if r == nil {
 			return
 		}
-		resend.Seen = r.ClampSeenSeq(&a.Person, resend.Seen)
-		search, needsSearch := p.enqueue(a, r, rec, resend)
+		attempt.Seen = r.ClampSeenSeq(&a.Person, attempt.Seen)
+		search, needsSearch := p.enqueue(a, r, rec, attempt)
 		if !needsSearch {
 			return
 		}
-		switch a.searchForFirstCopy(search, rec, resend) {
+		switch a.searchForFirstCopy(search, rec, attempt) {
 		case copySettled:
 			return
 		case copyAbsent:
-			resend.Seen = search.upTo
+			attempt.Seen = search.upTo
 		case copyUnknown: // The next round finds the room's new owner.
 		}
 	}
@@ -60,8 +60,8 @@ func (a *actor) submit(rec roomlog.Record, resend room.Resend) {
 
 // lockRoomOrReject returns the room of a record with p.mu held, and opens the room if necessary. If that fails, it rejects
 // the record and returns nil.
-func (a *actor) lockRoomOrReject(rec *roomlog.Record, resend room.Resend) (*partition, *openRoom) {
-	if p, r := a.lockOpenRoom(rec, resend); r != nil {
+func (a *actor) lockRoomOrReject(rec *roomlog.Record, attempt room.Attempt) (*partition, *openRoom) {
+	if p, r := a.lockOpenRoom(rec, attempt); r != nil {
 		return p, r
 	}
 	if !a.checkOrderOrReject(*rec) {
@@ -69,12 +69,12 @@ func (a *actor) lockRoomOrReject(rec *roomlog.Record, resend room.Resend) (*part
 	}
 	a.session.delegateCommits() // The next steps may block, and must not delay commits.
 	if err := a.markAccountUsed(); err != nil {
-		a.rejectUnqueued(err, *rec, resend.Again)
+		a.rejectUnqueued(err, *rec, attempt.Again)
 		return nil, nil
 	}
 	p, r, _, err := a.enterRoom(rec.Room, room.ActSend)
 	if err != nil {
-		a.rejectUnqueued(err, *rec, resend.Again)
+		a.rejectUnqueued(err, *rec, attempt.Again)
 		return nil, nil
 	}
 	return p, r
@@ -82,7 +82,7 @@ func (a *actor) lockRoomOrReject(rec *roomlog.Record, resend room.Resend) (*part
 
 // lockOpenRoom returns the room of a record, which the actor has joined, with p.mu held. It returns nil if that would
 // require I/O or waiting; the caller must then use enterRoom.
-func (a *actor) lockOpenRoom(rec *roomlog.Record, resend room.Resend) (*partition, *openRoom) {
+func (a *actor) lockOpenRoom(rec *roomlog.Record, attempt room.Attempt) (*partition, *openRoom) {
 	if !a.accountIsUsed() {
 		return nil, nil
 	}
@@ -90,7 +90,7 @@ func (a *actor) lockOpenRoom(rec *roomlog.Record, resend room.Resend) (*partitio
 	if r == nil {
 		return nil, nil
 	}
-	if p.paused != nil || !p.mayQueueUnconfirmed(a, r, rec, resend) {
+	if p.paused != nil || !p.mayQueueUnconfirmed(a, r, rec, attempt) {
 		p.mu.Unlock()
 		return nil, nil
 	}
@@ -99,7 +99,7 @@ func (a *actor) lockOpenRoom(rec *roomlog.Record, resend room.Resend) (*partitio
 
 // mayQueueUnconfirmed reports whether a record can be passed to its room without reading the partition's owner record
 // first. The caller holds p.mu.
-func (p *partition) mayQueueUnconfirmed(a *actor, r *openRoom, rec *roomlog.Record, resend room.Resend) bool {
+func (p *partition) mayQueueUnconfirmed(a *actor, r *openRoom, rec *roomlog.Record, attempt room.Attempt) bool {
 	manager := p.server.manager
 	if manager.Fresh(p.id, p.epoch) { // This is the normal case: punctual heartbeats prove that no shard has taken over.
 		return true
@@ -107,7 +107,7 @@ func (p *partition) mayQueueUnconfirmed(a *actor, r *openRoom, rec *roomlog.Reco
 	// After a late heartbeat, another shard may own the room, so a rejection could rest on outdated settings. Accepting a
 	// message is still safe, because its append fails if the owner has changed.
 	canReachStorage := !manager.Self().Cut
-	return r.WouldAccept(&a.Person, rec, resend) && manager.Holds(p.id, p.epoch) && canReachStorage
+	return r.WouldAccept(&a.Person, rec, attempt) && manager.Holds(p.id, p.epoch) && canReachStorage
 }
 
 // lockJoinedRoom returns a room that the actor has joined, with p.mu held. It returns nil if the actor has not joined
@@ -131,9 +131,9 @@ func (a *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
 // enqueue passes a record to the room, which queues it, rejects it, or acknowledges it as a duplicate. If the log
 // must first be searched for a duplicate, the caller must pass search to searchForFirstCopy.
 // The caller holds p.mu, and enqueue releases it.
-func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, resend room.Resend) (search copySearch, needsSearch bool) {
+func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, attempt room.Attempt) (search copySearch, needsSearch bool) {
 	defer p.mu.Unlock()
-	verdict := r.Submit(&p.effects, &a.Person, rec, resend, a.session.idle.lastCommand.Load())
+	verdict := r.Submit(&p.effects, &a.Person, rec, attempt, a.session.idle.lastCommand.Load())
 	p.applyEffects(r)
 	switch verdict {
 	case room.Search:
@@ -220,7 +220,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 // verdict, which applies unless the message is a duplicate. err is the error of the read itself.
 func (a *actor) submitChecked(rec roomlog.Record, c comms.SendMessage, refusal, err error) {
 	if err == nil {
-		a.submit(rec, room.Resend{Again: c.Again, Seen: c.Seen, Refusal: refusal, AfterFile: c.AfterFile, NoWait: c.NoWait})
+		a.submit(rec, room.Attempt{Again: c.Again, Seen: c.Seen, Refusal: refusal, AfterFile: c.AfterFile, NoWait: c.NoWait})
 	} else if a.checkOrderOrReject(rec) {
 		a.rejectUnqueued(storageError(err, c.Room), rec, c.Again)
 	}
@@ -284,5 +284,5 @@ func (req request) setTopic(c comms.SetTopic) {
 		return
 	}
 	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindTopic, User: a.User, ID: c.ID, Content: c.Topic}
-	a.submit(rec, room.Resend{Again: c.Again, Seen: c.Seen})
+	a.submit(rec, room.Attempt{Again: c.Again, Seen: c.Seen})
 }

@@ -44,15 +44,15 @@ const (
 
 // searchForFirstCopy runs a search. It acknowledges the message if the log has it, and rejects it if that cannot be
 // determined. The caller must not hold the partition's lock.
-func (a *actor) searchForFirstCopy(search copySearch, rec roomlog.Record, resend room.Resend) copyOutcome {
+func (a *actor) searchForFirstCopy(search copySearch, rec roomlog.Record, attempt room.Attempt) copyOutcome {
 	p, r := search.partition, search.room
 	a.session.flushAndDelegate()
-	found, err := a.findDuplicateInLog(a.session.ctx, p, rec, resend.Seen, search.upTo)
+	found, err := a.findDuplicateInLog(a.session.ctx, p, rec, attempt.Seen, search.upTo)
 
 	p.mu.Lock()
 	p.endRead(search.read)
 	hasMoved := p.ended
-	mayHaveExpired := resend.Seen+1 < r.First()
+	mayHaveExpired := attempt.Seen+1 < r.First()
 	if !hasMoved && err == nil && found != nil {
 		search.read.update(found)
 		r.HandleFound(&p.effects, &a.Person, &rec, found)
@@ -64,7 +64,7 @@ func (a *actor) searchForFirstCopy(search copySearch, rec roomlog.Record, resend
 	case hasMoved:
 		return copyUnknown
 	case err != nil:
-		a.rejectUnqueued(storageError(err, rec.Room), rec, resend.Again)
+		a.rejectUnqueued(storageError(err, rec.Room), rec, attempt.Again)
 	case found != nil: // HandleFound has responded.
 	case mayHaveExpired:
 		a.reject(errTooOld, rec.Room, rec.ID)

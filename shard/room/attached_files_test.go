@@ -24,7 +24,7 @@ func (s *scenario) submitLinked(step string) {
 		text, fields = to.Content(text), to.Fields()
 	}
 	rec := joinMessage(roomlog.Record{User: person.User, ID: id}, text, fields)
-	s.room.Submit(&s.effects, person, rec, Resend{AfterFile: after}, s.now.UnixNano())
+	s.room.Submit(&s.effects, person, rec, Attempt{AfterFile: after}, s.now.UnixNano())
 }
 
 // move reopens the room as its next owner does: from the handover if there is one, and otherwise from the log.

@@ -14,7 +14,7 @@ func TestIdleRoomShrinksDedupWindow(t *testing.T) {
 	r.Enter(&effects, ada)
 	r.Trim(epoch)
 	for i := range DedupWindowSize + 100 {
-		r.Submit(&effects, ada, roomlog.Record{User: "ada", ID: fmt.Sprint(i)}, Resend{}, 0)
+		r.Submit(&effects, ada, roomlog.Record{User: "ada", ID: fmt.Sprint(i)}, Attempt{}, 0)
 		r.EndBatch(&effects, r.BeginBatch(&effects, nil, 1, 1, 0), nil, nil)
 	}
 	for _, want := range []int{DedupWindowSize, TailRecords} {

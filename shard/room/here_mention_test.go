@@ -39,7 +39,7 @@ func hereRecord(user, id string) roomlog.Record {
 // commit submits records in one batch that ends with err, and returns how many are stored.
 func (r *hereRoom) commit(err error, records ...roomlog.Record) int {
 	for _, rec := range records {
-		r.Submit(new(Effects), r.people[rec.User], rec, Resend{}, r.now.UnixNano())
+		r.Submit(new(Effects), r.people[rec.User], rec, Attempt{}, r.now.UnixNano())
 	}
 	stored, _ := r.EndBatch(new(Effects), r.BeginBatch(new(Effects), nil, 100, 1, r.now.UnixMilli()), nil, err)
 	return stored
@@ -131,7 +131,7 @@ func TestRetryThroughOlderNodeThatDropsFieldsIsDuplicate(t *testing.T) {
 			r.commit(nil, record(first))
 			for _, retry := range all {
 				var effects Effects
-				r.Submit(&effects, r.people["mia"], record(retry), Resend{Again: true}, 0)
+				r.Submit(&effects, r.people["mia"], record(retry), Attempt{Again: true}, 0)
 				if len(effects) != 1 || effects[0].Type != Duplicate {
 					t.Errorf("retrying %q as %q: %+v", first, retry, effects)
 				}

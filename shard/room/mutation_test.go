@@ -16,11 +16,11 @@ import (
 var mutations = map[string]struct{ file, text, broken string }{
 	"order: after a refusal, later messages wait":        {"resend_ordering.go", "if s.rejections == nil {\n\t\treturn true", "if true {\n\t\treturn true"},
 	"order: what is queued behind a refusal is refused":  {"commit_batch.go", "if len(unstored) > 0 {", "if len(unstored) < 0 {"},
-	"order: nothing waits for what is stored already":    {"resend_ordering.go", "s.rejections.stored && 0 < i", "false && 0 < i"},
+	"order: nothing waits for what is stored already":    {"resend_ordering.go", "s.rejections.stored && arrivesAgain", "false && arrivesAgain"},
 	"order: nothing overtakes what was refused before":   {"resend_ordering.go", "if r.arrived < i {", "if false {"},
 	"order: a client has one seat":                       {"presence.go", "if former.isSameClient(person) {", "if false {"},
 	"repeats: the room knows what it has stored":         {"commit_batch.go", "r.dedup.add(q.message)", "delete(r.dedup.byID, q.message.id())"},
-	"repeats: the log is searched for what it forgot":    {"submit_message.go", "resend.Again && resend.Seen < r.dedup.completeAfter", "false"},
+	"repeats: the log is searched for what it forgot":    {"submit_message.go", "attempt.Again && attempt.Seen < r.dedup.completeAfter", "false"},
 	"repeats: the next owner knows the newest":           {"room.go", "r.dedup.byID[m.id()] = m", ""},
 	"rights: they count as a record is numbered":         {"commit_batch.go", "err := r.facts.Allowed(q.from, actOf(q.message.Record.Kind))", "err := error(nil)"},
 	"rights: a change of them is a batch of its own":     {"commit_batch.go", "if q.change != nil && len(records) > 0 {", "if false {"},

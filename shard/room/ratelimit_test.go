@@ -23,7 +23,7 @@ func TestBotLoopIsThrottled(t *testing.T) {
 	say := func(who *Person) Verdict {
 		turn++
 		now = now.Add(time.Millisecond)
-		return r.Submit(&effects, who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: fmt.Sprint(turn)}, Resend{}, now.UnixNano())
+		return r.Submit(&effects, who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: fmt.Sprint(turn)}, Attempt{}, now.UnixNano())
 	}
 	for turn < 2*botLoopTurns && say(people[turn%2]) == Queued {
 	}
@@ -55,7 +55,7 @@ func TestSlowModeCountsMultipartMessageOnce(t *testing.T) {
 	r.Enter(&effects, eve)
 	say := func(want Verdict, id string) {
 		t.Helper()
-		if got := r.Submit(&effects, eve, roomlog.Record{Kind: roomlog.KindMessage, User: "eve", ID: id}, Resend{}, now.UnixNano()); got != want {
+		if got := r.Submit(&effects, eve, roomlog.Record{Kind: roomlog.KindMessage, User: "eve", ID: id}, Attempt{}, now.UnixNano()); got != want {
 			t.Errorf("%s: %d, want %d", id, got, want)
 		}
 	}

@@ -50,7 +50,9 @@ func (s *seat) accepts(id string) bool {
 	if s.rejections == nil {
 		return true
 	}
-	if i := slices.Index(s.rejections.ids, id); i == 0 || s.rejections.stored && 0 < i && i < s.rejections.arrived {
+	i := slices.Index(s.rejections.ids, id)
+	arrivesAgain := 0 < i && i < s.rejections.arrived
+	if i == 0 || (s.rejections.stored && arrivesAgain) {
 		s.deferred = s.rejections.after(i)
 		s.rejections = nil
 		return true
@@ -68,6 +70,10 @@ func (s *seat) markAlreadyStored() {
 	}
 	s.deferred = nil
 }
+
+// markQueued is called after accepts if the message is new. The client has started resending in order, so the rejections
+// that accepts has set aside no longer matter.
+func (s *seat) markQueued() { s.deferred = nil }
 
 // after returns the rejections that follow index i, or nil if there are none.
 func (r *rejections) after(i int) *rejections {

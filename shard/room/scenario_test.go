@@ -199,7 +199,7 @@ func (s *scenario) act(name byte, what string) {
 	id, full := strings.CutSuffix(what, ":full")
 	id, again := strings.CutSuffix(id, "+")
 	id, other := strings.CutSuffix(id, "*")
-	s.submit(who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: id, Content: fmt.Sprint(id, other)}, Resend{Again: again || other}, full)
+	s.submit(who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: id, Content: fmt.Sprint(id, other)}, Attempt{Again: again || other}, full)
 }
 
 // change mirrors request.setFact in package shard.
@@ -227,7 +227,7 @@ func (s *scenario) change(who *Person, what string) {
 }
 
 // submit mirrors actor.submit in package shard.
-func (s *scenario) submit(who *Person, rec roomlog.Record, repeat Resend, full bool) {
+func (s *scenario) submit(who *Person, rec roomlog.Record, repeat Attempt, full bool) {
 	if full && !repeat.Again {
 		if s.room.InOrder(&s.effects, who, rec.ID) {
 			s.room.Reject(&s.effects, who, rec.ID, repeat.Again, roomlog.ErrRefused)

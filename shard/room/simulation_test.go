@@ -208,7 +208,7 @@ func (h *simulation) enqueue(c *connection, m comms.SendMessage) {
 	h.note("the shard takes", m.ID, "from connection", slices.Index(h.connections, c))
 	rec := roomlog.Record{Kind: roomlog.KindMessage, User: "ada", ID: m.ID, Content: m.Content}
 	upTo := h.room.DedupCompleteAfter()
-	verdict := h.room.Submit(&h.effects, c.who, rec, Resend{Again: m.Again, Seen: m.Seen}, h.now.UnixNano())
+	verdict := h.room.Submit(&h.effects, c.who, rec, Attempt{Again: m.Again, Seen: m.Seen}, h.now.UnixNano())
 	h.applyEffects()
 	if verdict != Search {
 		return

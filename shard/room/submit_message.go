@@ -7,12 +7,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Resend holds what a client sends along with a message: the hints for finding a duplicate, and then options that matter
-// only if there is none.
-type Resend struct {
+// Attempt describes one attempt to send a message. Its zero value suits a first attempt without options.
+type Attempt struct {
+	// These help to find a duplicate.
 	Again bool   // the client has sent the message before
 	Seen  uint64 // the client has read the room up to this sequence without finding the message
 
+	// These apply only if the message is not a duplicate.
 	Refusal   error  // if not nil, the message is rejected with this error unless it is a duplicate
 	AfterFile string // see comms.SendMessage
 	NoWait    bool   // see comms.SendMessage
@@ -26,8 +27,8 @@ const (
 	Queued                 // queued for the next batch
 	Held                   // delayed by the rate limit; ReleaseThrottled queues it later
 	// Search means that the message may be a duplicate of one that is too old for the deduplication window. The caller
-	// searches the log from Resend.Seen to DedupCompleteAfter. It calls HandleFound if it finds the message's ID, and
-	// otherwise calls Submit again with Resend.Seen advanced.
+	// searches the log from Attempt.Seen to DedupCompleteAfter. It calls HandleFound if it finds the message's ID, and
+	// otherwise calls Submit again with Attempt.Seen advanced.
 	Search
 )
 
@@ -37,14 +38,14 @@ var (
 )
 
 // Submit submits a message or topic from a person in the room. now is in monotonic nanoseconds.
-func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, resend Resend, now int64) Verdict {
+func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, attempt Attempt, now int64) Verdict {
 	seat := r.seats[person] // Here, every connection that has joined has a seat, whether it is relayed or not.
 	if seat == nil {
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errNotJoined})
 		return Settled
 	}
-	// After a rejection, later messages are out of order until the client resends the rejected one; see
-	// resend_ordering.go.
+	// After a rejection, later messages are out of order until the client resends the rejected one (resend_ordering.go).
+	// The seat must see every message, but a stored one is acknowledged in any order, so the verdict is applied below.
 	inOrder := seat.accepts(rec.ID)
 	rec, status, known := r.findFirstCopy(rec)
 	if firstCopyIsStored := known != nil && known.Record.Seq != 0; firstCopyIsStored {
@@ -64,23 +65,23 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, rese
 	case status == dedupPending:
 		r.reassignToNewerConnection(effects, known, person)
 		return Settled
-	case r.needsSearch(resend):
+	case r.needsSearch(attempt):
 		return Search
-	case resend.Refusal != nil:
-		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: resend.Refusal})
+	case attempt.Refusal != nil:
+		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: attempt.Refusal})
 		return Settled
 	}
 
 	// The message is not stored yet.
-	file := r.attachableFile(&rec, resend.AfterFile)
+	file := r.attachableFile(&rec, attempt.AfterFile)
 	continuesFileMessage := file != nil // Slow mode has already admitted that message.
-	if err := r.checkSlowMode(&rec, resend.NoWait, now); err != nil && !continuesFileMessage {
+	if err := r.checkSlowMode(&rec, attempt.NoWait, now); err != nil && !continuesFileMessage {
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: err})
 		return Settled
 	}
-	seat.deferred = nil // The order is restored, so the earlier rejections no longer matter.
+	seat.markQueued()
 	size := int64(queuedRecordOverhead + len(rec.ID) + len(rec.Content))
-	q := queued{from: person, message: r.trackPending(rec), size: size, accepted: now, again: resend.Again}
+	q := queued{from: person, message: r.trackPending(rec), size: size, accepted: now, again: attempt.Again}
 	q.message.attach(file)
 	effects.add(Effect{Type: Counted, To: person, Bytes: size})
 	if r.delayIfThrottled(&q, seat, now) {
@@ -107,15 +108,15 @@ func (r *Room) findFirstCopy(rec roomlog.Record) (variant roomlog.Record, status
 }
 
 // needsSearch reports whether the first copy of a resent message may be too old for the room to remember.
-func (r *Room) needsSearch(resend Resend) bool {
-	return resend.Again && resend.Seen < r.dedup.completeAfter
+func (r *Room) needsSearch(attempt Attempt) bool {
+	return attempt.Again && attempt.Seen < r.dedup.completeAfter
 }
 
 // WouldAccept reports whether rec is a new message that none of the room's settings would reject or delay.
-func (r *Room) WouldAccept(person *Person, rec *roomlog.Record, resend Resend) bool {
+func (r *Room) WouldAccept(person *Person, rec *roomlog.Record, attempt Attempt) bool {
 	status, _ := r.dedup.lookup(rec)
-	mayBeStored := status == dedupStored || status == dedupConflict || r.needsSearch(resend)
-	if mayBeStored || rec.Kind != roomlog.KindMessage || resend.Refusal != nil {
+	mayBeStored := status == dedupStored || status == dedupConflict || r.needsSearch(attempt)
+	if mayBeStored || rec.Kind != roomlog.KindMessage || attempt.Refusal != nil {
 		return false
 	}
 	return r.facts.Set[comms.FactSlow] == "" && r.facts.AllowedToSend(person) == nil
