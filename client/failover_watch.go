@@ -8,12 +8,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// failoverWatch tracks which shard the router is watching for a room. The router notifies the session when that shard is
-// gone. It watches the shard that it has last named for the room, or that the session has reported since.
+// A shard that crashes cannot redirect its clients, so the router watches it for them:
+//
+//  1. The session asks the router for the room's shard, and the router watches the shard that it names.
+//  2. If the room is joined elsewhere, as after a redirect, the session reports that shard, and the router watches it instead.
+//  3. When the watched shard is gone, the router sends a notice with the next owner, and watches that one.
+//
+// A shard that is alive but stores nothing causes no notice. The session then asks again, because its records are stuck.
+
+// failoverWatch is what a room knows about the router's watch.
 type failoverWatch struct {
-	addr            string    // the shard that the router watches once it has read all reports; empty if a report is needed
-	routerDisagrees bool      // the router located the room at a shard other than the reported one
-	reportAt        time.Time // earliest time to tell the router the room's shard again, after a rejection
+	addr            string    // the watched shard, once the router has read all reports; empty if a report is needed
+	routerDisagrees bool      // while the room was being joined, the router named another shard than the reported one
+	reportAt        time.Time // earliest time for another report, after the router has rejected one
 	stuckQueryAt    time.Time // when the room was last located because a record was stuck
 }
 
@@ -54,15 +61,18 @@ func (r *room) isStuck(now time.Time) bool {
 }
 
 // handleReportResponse handles the response to reportShard. It names the shard that the router would have chosen.
+//
+// If that is another shard, either the router's table is outdated, or the reported shard has failed before the router
+// watched it, in which case no notice comes. A join in progress shows which is true. Otherwise the shard is probed.
 func (r *room) handleReportResponse(reportedAddr string, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Located:
 		isJoiningThere := r.state == stateJoining && r.watch.addr == reportedAddr
 		isJoinedThere := r.state == stateUp && r.shard.addr == reportedAddr
 		if isJoiningThere {
-			r.watch.routerDisagrees = e.Addr != reportedAddr // Its table may be outdated, so handleJoined reports again.
+			r.watch.routerDisagrees = e.Addr != reportedAddr // After the join, handleJoined reports the shard again.
 		} else if isJoinedThere && !r.shard.serves(e.Addr) {
-			r.session.probeShard(r.shard) // The shard may have failed before the router watched it.
+			r.session.probeShard(r.shard)
 		}
 	case comms.Error: // The router may not be watching the shard, so report it again after a pause.
 		r.watch.addr = ""
@@ -73,7 +83,8 @@ func (r *room) handleReportResponse(reportedAddr string, e comms.Event) {
 // handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
 func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	s, from := r.session, r.shard
-	// The notice does not name the shard that is gone. That is the watched one, unless the notice has crossed a report.
+	// The notice does not name the shard that is gone. If the router has answered all reports, it is the one at watch.addr.
+	// Otherwise it may be an earlier one, and the router will watch the reported shard again.
 	goneAddr := ""
 	if !router.hasPendingShardReport(r.name) {
 		goneAddr = r.watch.addr

@@ -44,60 +44,69 @@ func (p *position) rewind(end uint64) {
 	}
 }
 
-// deliver passes a record from the shard to the application, ensuring that each sequence number is delivered once and
-// in order. A record posted by this session also serves as its acknowledgement.
+// deliver handles a record from the shard. The application receives each sequence number once and in order, except that
+// a record which this session has posted is always emitted, because it is also the acknowledgement.
 func (r *room) deliver(rec comms.Record) {
-	outboxIndex := -1 // index in the outbox, if this session posted the record
-	switch {
-	case r.session.relay != nil:
-		outboxIndex = r.outbox.findByUser(rec.User, rec.ID)
-	case rec.User == r.session.user:
-		outboxIndex = r.outbox.find(rec.ID)
-	}
+	outboxIndex := r.findInOutbox(rec)
+	isMine := outboxIndex >= 0
 	next := r.position.last.Seq + 1
 	switch {
 	case rec.Seq == next:
 		r.position.last = comms.Position{Seq: rec.Seq, Epoch: rec.Epoch}
 		r.position.gapRejoins, r.position.aheadSince = 0, time.Time{}
-	case rec.Seq < next && outboxIndex >= 0:
-		// This session resent a message that an earlier session had already stored, and the shard acknowledged it with
-		// the stored original. The original is delivered with Mine set, although later records were already delivered.
+		r.emitRecord(rec, outboxIndex)
+	case rec.Seq < next && isMine:
+		// This session has resent a message that was stored long ago, and the shard has responded with the original.
+		r.completeRecord(outboxIndex, outcome{message: r.messageFor(rec, isMine)})
 	case rec.Seq < next:
-		return // The record has already been delivered.
-	case outboxIndex >= 0:
+		// The record has already been delivered.
+	case isMine:
 		// The record acknowledges a resend, but earlier records have not arrived yet. The shard will send it again in
-		// sequence, so it is not delivered now.
+		// sequence.
 		if r.position.aheadSince.IsZero() {
 			r.position.aheadSince = time.Now()
 		}
-		return
 	default:
 		r.rejoinAfterGap()
-		return
-	}
-	m := Message{Room: r.name, Record: rec, Mine: outboxIndex >= 0}
-	switch {
-	case r.session.relay != nil:
-		r.emitRelayed(m, outboxIndex, rec.Seq == next)
-	case outboxIndex >= 0:
-		r.completeRecord(outboxIndex, outcome{message: m})
-	case rec.Kind != "":
-		r.session.events.push(queuedEvent{event: m, backlog: rec.Seq <= r.position.head.Seq})
 	}
 }
 
-// emitRelayed emits a Relay's events for the record m. next reports whether m is next in sequence; otherwise m only
-// acknowledges a resend and gets no Message event. outboxIndex is m's index in the outbox, or negative if the Relay did
-// not post it.
-func (r *room) emitRelayed(m Message, outboxIndex int, next bool) {
-	result := outcome{}
-	if m.line = r.shard.line; next {
-		r.session.events.add(m)
-	} else {
-		result.message = m
+// findInOutbox returns the index of a record in the outbox, or -1 if this session has not posted it.
+func (r *room) findInOutbox(rec comms.Record) int {
+	switch {
+	case r.session.relay != nil:
+		return r.outbox.findByUser(rec.User, rec.ID)
+	case rec.User == r.session.user:
+		return r.outbox.find(rec.ID)
+	default:
+		return -1
 	}
-	if outboxIndex >= 0 {
-		r.completeRecord(outboxIndex, result)
+}
+
+// messageFor returns the event for the record that the shard's connection has just read.
+func (r *room) messageFor(rec comms.Record, isMine bool) Message {
+	m := Message{Room: r.name, Record: rec, Mine: isMine}
+	if r.session.relay != nil {
+		m.line = r.shard.line // A Relay passes the shard's line on to its clients unchanged.
+	}
+	return m
+}
+
+// emitRecord emits the room's next record. outboxIndex is the result of findInOutbox.
+func (r *room) emitRecord(rec comms.Record, outboxIndex int) {
+	isMine := outboxIndex >= 0
+	isPlaceholder := rec.Kind == "" // It stands for a record that this client cannot show, and only advances the sequence.
+	m := r.messageFor(rec, isMine)
+	switch {
+	case r.session.relay != nil: // A Relay needs the record for all its clients, and the outcome for the sender.
+		r.session.events.add(m)
+		if isMine {
+			r.completeRecord(outboxIndex, outcome{})
+		}
+	case isMine:
+		r.completeRecord(outboxIndex, outcome{message: m})
+	case !isPlaceholder:
+		r.session.events.push(queuedEvent{event: m, backlog: rec.Seq <= r.position.head.Seq})
 	}
 }
 
@@ -109,7 +118,8 @@ func (r *room) rejoinAfterGap() {
 		return // The room is being left, so the gap does not matter.
 	}
 	r.shard.leaveRoom(comms.LeaveRoom{Room: r.name, Back: true}, func(comms.Event) {})
-	r.connectionLost(fmt.Errorf("record %d of #%s is missing from the received messages; rejoining the room to fetch it", r.position.last.Seq+1, r.name))
+	const format = "record %d of #%s is missing from the received messages; rejoining the room to fetch it"
+	r.connectionLost(fmt.Errorf(format, r.position.last.Seq+1, r.name))
 	if r.position.gapRejoins > 0 {
 		pause := min(minGapRejoinPause<<min(r.position.gapRejoins-1, 10), maxGapRejoinPause)
 		r.locating.retryAt = time.Now().Add(min(pause+rand.N(pause/4), maxGapRejoinPause))

@@ -10,7 +10,7 @@ import (
 // outbox holds a room's posted but unacknowledged records.
 type outbox struct {
 	records      []*outgoing // unacknowledged records, oldest first, which is the sending order
-	inFlight     int         // number of leading records that sendRecords has passed since the last rejection or join
+	inFlight     int         // number of leading records that need no sending now; a rejection or a join resets it
 	waitingSince time.Time   // when the oldest record began waiting for the current shard; zero if empty
 	pausedUntil  time.Time   // sending is paused until then after a temporary rejection
 	heldReported bool        // a Held event with an error has been emitted
@@ -27,9 +27,9 @@ func (b *outbox) find(id string) int {
 	return slices.IndexFunc(b.records, func(o *outgoing) bool { return o.ID == id })
 }
 
-// findByUser returns the index of the record that a relayed user posted with the given ID, or -1. The outbox may be
-// long, so only those in flight are searched, and one more window, which may have been sent before a resendAfter. A
-// record beyond that stays in the outbox for now.
+// findByUser returns the index of the record that a relayed user posted with the given ID, or -1. A Relay calls it for
+// every record of the room, and its outbox may be long, so the search ends shortly after the records in flight. The margin
+// finds the oldest records also after inFlight was reset. A record that is missed is acknowledged when it is resent.
 func (b *outbox) findByUser(user, id string) int {
 	sent := b.records[:min(b.inFlight+window, len(b.records))]
 	return slices.IndexFunc(sent, func(o *outgoing) bool { return o.ID == id && o.seat.User == user })
@@ -94,7 +94,9 @@ func (b *outbox) rewindSeen(end uint64) {
 // postWaiting moves a relayed user's waiting records into the room's outbox once the shard has admitted the user, at
 // most window at a time. The limit keeps a throttled user from delaying others in the room.
 func (r *room) postWaiting(seat *Seat) {
-	if n := min(len(seat.waiting), window-seat.posted); seat.number != 0 && n > 0 {
+	isAdmitted := seat.number != 0
+	n := min(len(seat.waiting), window-seat.posted)
+	if isAdmitted && n > 0 {
 		r.outbox.records = append(r.outbox.records, seat.waiting[:n]...)
 		seat.waiting = slices.Delete(seat.waiting, 0, n)
 		seat.posted += n
@@ -121,21 +123,28 @@ func (r *room) sendRecords(now time.Time) {
 			return // An edit or a setting that the user has entered before it must be applied first.
 		}
 		b.inFlight++
-		// A Relay forwards a client's record only once, and leaves retries to that client. A resend by the Relay
-		// could be stored ahead of an earlier record that was rejected and that the client has yet to retry.
-		if o.forwarded {
-			continue
-		}
-		var who comms.Person
-		if o.seat != nil {
-			who.Seat = o.seat.number
-			clientRetriesItself := o.seat.Client != ""
-			o.forwarded = clientRetriesItself
-		}
-		r.shard.sendFor(o.command(o.sentBefore), who, "")
-		if !o.sentBefore {
-			o.Seen, o.sentBefore = r.position.last.Seq, true
-		}
+		r.sendRecord(o)
+	}
+}
+
+// sendRecord sends one record of the outbox to the shard.
+//
+// A Relay forwards a client's record only once, and leaves retries to that client. A resend by the Relay could be stored
+// ahead of an earlier record that was rejected and that the client has yet to retry.
+func (r *room) sendRecord(o *outgoing) {
+	if o.forwarded {
+		return
+	}
+	var who comms.Person
+	if isRelayed := o.seat != nil; isRelayed {
+		who.Seat = o.seat.number
+		clientRetriesItself := o.seat.Client != ""
+		o.forwarded = clientRetriesItself
+	}
+	r.shard.sendFor(o.command(o.sentBefore), who, "")
+	if !o.sentBefore {
+		o.sentBefore = true
+		o.Seen = r.position.last.Seq // If this copy is stored, it follows that record. A resend names it.
 	}
 }
 
