@@ -89,7 +89,8 @@ func (p *partition) reacquire(epoch uint64, lost error) {
 			s.logger.Warn("cannot reacquire a partition to reload its rooms after storage lost records", "partition", p.id, "err", err)
 			return
 		}
-		// The old epoch has ended, whether this shard or another has the new one. Fenced discards the rooms of that epoch.
+		// Fenced discards the rooms of the old epoch, even if this shard has the new one. readOutcome keeps them instead,
+		// because there the log has lost nothing.
 		s.manager.Fenced(p.id, epoch)
 	})
 }

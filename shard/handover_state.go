@@ -18,7 +18,7 @@ const (
 // of the rooms that have connected users. The next owner need not read those records if the log still ends with them.
 // Their text is omitted, because a message may be deleted later and must not survive in the owner record.
 //
-// The two owners' clocks may differ, so the next owner uses only the distance of each time from writtenAt.
+// The two owners' clocks may differ, so the next owner converts each time to a duration; see remaining.
 type handover struct {
 	// Deadline is the time until which the users in Rooms count as present. All times are in Unix milliseconds.
 	Deadline int64 `json:"deadline"`

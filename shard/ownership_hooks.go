@@ -133,8 +133,8 @@ func (r *ownershipHooks) Lost(partition int, epoch uint64, where ownership.Where
 // recentCommandWindow is how recent a command must be to prove that clients can reach this shard.
 const recentCommandWindow = time.Second
 
-// Load returns the number of joined clients, summed over a partition's rooms, and how many of its sessions sent a
-// command recently.
+// Load returns the number of joined clients, summed over a partition's rooms. activeSessions is above zero if a session
+// that is or was in one of those rooms has sent a command recently.
 func (r *ownershipHooks) Load(partition int) (sessions, activeSessions int) {
 	p := r.find(partition)
 	if p == nil {

@@ -35,15 +35,15 @@ func (s *session) submitFromReadBuffer(v comms.SendView) {
 // the first copy could be older than those, submit searches the log, and then offers the message to the room again.
 func (a *actor) submit(rec roomlog.Record, attempt room.Attempt) {
 	if !attempt.Again {
-		a.dedup = nil
+		a.dedup = nil // The client has finished resending, so the results of earlier searches of the log can be freed.
 	}
-	a.session.enableStamps() // This does something only once per shard, for the bot API.
+	a.session.enableStamps() // On a server with bots, the shard's first message waits for a change of their post IDs.
 	for {
 		p, r := a.lockRoomOrReject(&rec, attempt)
 		if r == nil {
 			return
 		}
-		attempt.Seen = r.ClampSeenSeq(&a.Person, attempt.Seen)
+		attempt.Seen = r.ClampSeenSeq(&a.Person, attempt.Seen) // Storage may have lost records that the client has seen.
 		search, needsSearch := p.enqueue(a, r, rec, attempt)
 		if !needsSearch {
 			return
@@ -265,8 +265,8 @@ func withThreadField(fields comms.Fields, c comms.SendMessage, isDirectRoom func
 	return fields
 }
 
-// isDirectRoom reports whether a room that the actor has joined is a direct conversation or a group. A message for any
-// other room is rejected anyway.
+// isDirectRoom reports whether a room that the actor has joined is a direct conversation or a group. It returns false if
+// the actor has not joined the room, because the message is then rejected anyway.
 func (a *actor) isDirectRoom(name string) bool {
 	p, r := a.lockJoinedRoom(name)
 	if r == nil {

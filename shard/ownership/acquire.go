@@ -40,13 +40,13 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	if h != nil && k.Fresh(partition, h.Epoch) { // This is the normal case, which needs no I/O.
 		return *h, nil
 	}
-	// After a late heartbeat, only the owner record shows whether this shard is still the owner.
 	if replacement, isWithdrawn := k.replacementShard(partition); isWithdrawn {
 		if h != nil && k.recheckBriefly(ctx, partition) {
 			return *h, nil
 		}
 		return Holding{}, &RedirectError{replacement}
 	}
+	// After a late heartbeat, only the owner record shows whether this shard is still the owner.
 	if h != nil && k.recheck(ctx, partition) {
 		return *h, nil
 	}
@@ -174,7 +174,8 @@ func (k *Manager) gatherDecisionInputs(ctx context.Context, partition int) (deci
 // If the owner is unreachable, this shard's heartbeats carry the request instead, and the client is told to retry. The
 // owner gets wantDelay to read the request there. If it has neither yielded nor died by then, the client is sent to it.
 func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
-	sinceFirstFailure, hasFailedBefore := k.monitor.Wants().Age(partition)
+	wants := k.monitor.Wants() // the partitions that the heartbeats request, because asking for them has failed
+	sinceFirstFailure, hasFailedBefore := wants.Age(partition)
 	if hasFailedBefore && sinceFirstFailure < wantDelay {
 		return ErrNotReady
 	}
@@ -187,7 +188,7 @@ func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roo
 	answer, err := k.peers.Yield(asking, holder.Addr, partition)
 	cancel()
 	if err != nil {
-		k.monitor.Wants().Add(partition)
+		wants.Add(partition)
 		k.logger.Debug("yield", "partition", partition, "owner", where.Name, "err", err)
 		if hasFailedBefore && k.monitor.IsBeatingNow(holder.Boot) {
 			// The owner is alive and unreachable from here, but the client may be able to reach it. If no client can,
@@ -211,7 +212,7 @@ func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) 
 	epoch := roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.Wall))
 	to := roomlog.Owner{Epoch: epoch, Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
 	s := &k.slots[partition]
-	s.writing.Store(true)
+	s.writing.Store(true) // A recheck that sees the new epoch must not report the partition as lost.
 	defer s.writing.Store(false)
 	own, err := k.log.Acquire(ctx, partition, v.record, to)
 	if err != nil {
@@ -224,8 +225,8 @@ func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) 
 	}
 	s.askedFor.Store(false)
 	s.confirmedAt.Store(k.monitor.Monotonic(start))
-	wasAdvertised := k.monitor.Wants().Remove(partition)
-	if shouldKeepAfterAcquire(v, wasAdvertised) {
+	wasRequestedInRegistry := k.monitor.Wants().Remove(partition)
+	if shouldKeepAfterAcquire(v, wasRequestedInRegistry) {
 		s.keepUntil.Store(k.monitor.Monotonic(k.monitor.Now()) + int64(settleTime))
 	}
 	s.held.Store(h)
@@ -262,6 +263,6 @@ func (k *Manager) Reacquire(ctx context.Context, partition int, epoch uint64) (H
 		// epoch anyway. That is safe because the caller responds to clients only with what it then reads from the log.
 		h, err = *current, nil
 	}
-	h.Crashed = false
+	h.Crashed = false // The record was not released, but it was this shard's own.
 	return h, err
 }

@@ -16,8 +16,8 @@ import (
 const (
 	maxParallelMoves = 8
 	announceDelay    = 100 * time.Millisecond // minimum time between announcing a move and pausing the partition
-	// moveInterval is the time between moves. At this pace, a shard that owns all partitions drains in 7 s, which is
-	// within Options.DrainTimeout.
+	// moveInterval is the time between the moves of partitions that have sessions. At this pace, a shard that owns all
+	// partitions drains in 7 s, which is within Options.DrainTimeout.
 	moveInterval = 25 * time.Millisecond
 )
 
@@ -129,18 +129,12 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 		k.rooms.Resume(partition)
 		return err
 	}
-	s.writing.Store(true)
+	s.writing.Store(true) // A recheck that sees the released record must not report the partition as lost.
 	defer s.writing.Store(false)
-	err = k.log.Release(ctx, partition, h.Epoch, roomlog.Release{NextName: to.Name, NextAddr: to.Client, Handover: handover})
-	if err != nil {
+	release := roomlog.Release{NextName: to.Name, NextAddr: to.Client, Handover: handover}
+	if err := k.log.Release(ctx, partition, h.Epoch, release); err != nil {
 		k.HandleWriteError(err)
-		record, readErr := k.log.Owner(ctx, partition)
-		if readErr == nil && (record.Epoch != h.Epoch || record.Released) {
-			s.held.Store(nil)
-			k.rooms.Lost(partition, h.Epoch, ownerLocation(record))
-		} else {
-			k.rooms.Resume(partition)
-		}
+		k.settleFailedRelease(ctx, h)
 		return err
 	}
 	s.held.Store(nil)
@@ -150,6 +144,19 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 	k.rooms.Released(partition, h.Epoch, Where{Name: to.Name, Addr: to.Client})
 	k.logger.Info("released", "partition", partition, "epoch", h.Epoch, "to", to.Name, "took", time.Since(start))
 	return nil
+}
+
+// settleFailedRelease ends the pause of a partition whose release has returned an error. The release may still have been
+// stored, or another shard may have taken the partition. In doubt it resumes, because storage fences its appends.
+func (k *Manager) settleFailedRelease(ctx context.Context, h *Holding) {
+	record, err := k.log.Owner(ctx, h.Partition)
+	isLost := err == nil && (record.Epoch != h.Epoch || record.Released)
+	if !isLost {
+		k.rooms.Resume(h.Partition)
+		return
+	}
+	k.slots[h.Partition].held.Store(nil)
+	k.rooms.Lost(h.Partition, h.Epoch, ownerLocation(record))
 }
 
 // movePacer spaces the moves of partitions that have sessions by moveInterval. Otherwise their new owners would all load

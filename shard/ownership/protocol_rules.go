@@ -65,14 +65,15 @@ func shouldReleaseWanted(requesterAlive, isKept bool, activeSessions int) bool {
 	return requesterAlive && !isKept && activeSessions == 0
 }
 
-// shouldKeepAfterAcquire reports whether this shard keeps a newly acquired partition for settleTime, even if other
-// shards request it in the heartbeat registry. It does so in two cases. In the first, the partition came from a shard
-// that this one cannot reach, which would request it again for its next client. In the second, this shard is taking
-// back a partition that it had released to another, which shows that clients reach this shard first.
+// shouldKeepAfterAcquire reports whether this shard keeps a newly acquired partition for settleTime, even if other shards
+// request it in the heartbeat registry.
 //
-// wasAdvertised means that this shard had to request the partition in the registry, instead of asking its owner.
-func shouldKeepAfterAcquire(v decisionInputs, wasAdvertised bool) bool {
-	isFromUnreachable := wasAdvertised || v.releaserDead
+// Two shards that cannot reach each other may each think that a partition is theirs. Each would request it in the registry
+// for its next client, and the partition would bounce between them. It is therefore kept if there is a sign of that.
+func shouldKeepAfterAcquire(v decisionInputs, wasRequestedInRegistry bool) bool {
+	// The previous owner was able to release the partition, although this shard could not ask it, or takes it for dead.
+	isFromUnreachable := wasRequestedInRegistry || v.releaserDead
+	// This shard has released the partition to another, but a client came here before any went there.
 	isTakenBack := v.record.Boot == v.self.Boot && v.record.NextName != v.self.Name
 	return v.record.Released && (isFromUnreachable || isTakenBack)
 }

@@ -47,6 +47,7 @@ func (r *Room) validateMessage(effects *Effects, q *queued, now int64) (store bo
 }
 
 // addChange appends a change to the batch, together with the records that it causes and the messages that it modifies.
+// Those messages come last. They keep their sequence numbers and get no entry in r.batch, so r.batch[i] is still records[i].
 func (r *Room) addChange(records []roomlog.Record, q *queued, epoch uint64, now int64) []roomlog.Record {
 	for _, removal := range r.botRemovals(q) {
 		records = r.addToBatch(records, &removal, epoch, now)

@@ -3,7 +3,8 @@ package fanout
 import "positivity-exchange/comms/rawconn"
 
 // Most subscribers lack only a ring's newest events. This file writes those to one subscriber of a walk, without a copy
-// and without the ring's lock. Every other case is left to Writer.writeNow.
+// and without the ring's lock. Every other case is left to Writer.writeNow. Writer explains why only one goroutine, the
+// active writer, may write to a connection.
 
 // ringTail is a snapshot of a ring's newest chunk, which allows writing to most subscribers without the ring's lock.
 type ringTail struct {
@@ -24,8 +25,7 @@ func (r *Ring) tail() ringTail {
 	return ringTail{events: e.slice(start, e.end), start: start, end: e.end, otherRingsQueued: r.pool.threads.hasWaiting()}
 }
 
-// writeTo is the fast path that writes the unsent part of the tail to one subscriber. If the connection has anything
-// else pending, it falls back to writeNow.
+// writeTo sends one subscriber the events that it lacks.
 func (t *ringTail) writeTo(c *cursor) {
 	out := c.out
 	out.mu.Lock()
@@ -34,37 +34,47 @@ func (t *ringTail) writeTo(c *cursor) {
 	if !c.attached || isUpToDate { // A subscriber is attached once its join reply is written.
 		return
 	}
-	out.ringsDirty = true // Whoever writes to the connection next must look for unwritten events in its rings.
+	out.ringsDirty = true // tells the active writer to look for unwritten events in the connection's rings
 	if !out.acquireWriterRole() {
-		return // Another goroutine is writing, and sends these events too.
+		return // Another goroutine is the active writer, and sends these events too.
 	}
-	// If other rings are waiting for a thread, combine their events for this connection into the same write, unless
-	// the connection has so many rings that scanning them costs more than it saves.
-	gathers := t.otherRingsQueued && len(out.cursors) > 1 && len(out.cursors) <= maxGathered
-	canWriteDirectly := out.descriptor.raw != nil && !out.hasDataBeforeRings()
-	if gathers || !canWriteDirectly || !t.suffices(c) {
-		out.writeNow()
-	} else {
+	if t.suffices(c) && out.canWriteDirectly() && !t.shouldGather(out) {
 		t.writeDirectly(c)
+	} else {
+		out.writeNow()
 	}
 }
 
-// writeDirectly writes all that a subscriber lacks with one system call that does not block. The caller holds the
-// connection's writer role, which this gives up or passes on, and its mu, which is released during the write.
+// shouldGather reports whether other rings probably have events for the connection, which can share one write. That does not
+// pay if the connection has so many rings that scanning them costs more than it saves.
+func (t *ringTail) shouldGather(out *Writer) bool {
+	return t.otherRingsQueued && len(out.cursors) > 1 && len(out.cursors) <= maxGathered
+}
+
+// canWriteDirectly reports whether the connection has a socket, and nothing that must be written before a ring's events.
+func (o *Writer) canWriteDirectly() bool {
+	return o.descriptor.raw != nil && !o.hasDataBeforeRings()
+}
+
+// writeDirectly writes all that a subscriber lacks with one system call that does not block. The caller is the active
+// writer, and gives up that role or passes it on. It holds the Writer's mu, which is released during the write.
 func (t *ringTail) writeDirectly(c *cursor) {
 	out := c.out
 	unsent := t.events
 	unsent.data = unsent.data[c.offset-t.start:]
 	unsent.offset = c.offset
-	out.writeAgain, out.ringsDirty = false, false // Events that arrive during the write set these again.
+
+	out.ringsDirty = false
+	out.writeAgain = false // Another goroutine sets this if it has something for the connection during the write.
 	out.writer.mode = modeNonBlocking
 	out.mu.Unlock()
 	n, err := out.write(unsent.data)
 	out.mu.Lock()
-	out.partial = c.advance(unsent, n)
+	out.partial = c.advance(unsent, n) // the rest of the last event, if the write has ended inside one
+
 	switch {
-	case err == rawconn.ErrWouldBlock:
-		out.ringsDirty = true // The rest is still unwritten.
+	case err == rawconn.ErrWouldBlock: // The socket's buffer is full, so a goroutine waits and writes the rest.
+		out.ringsDirty = true
 		out.writeInGoroutine()
 	case err != nil:
 		out.failWriting(err)
@@ -77,6 +87,8 @@ func (t *ringTail) writeDirectly(c *cursor) {
 
 // suffices reports whether all that a subscriber lacks is in the tail, and can be written as it is.
 func (t *ringTail) suffices(c *cursor) bool {
-	needsRepair := c.offsetUnknown || c.missedNotices
-	return !needsRepair && c.offset >= max(t.start, c.joinedAt)
+	isInTail := !c.offsetUnknown && c.offset >= t.start
+	isPastJoin := c.offset >= c.joinedAt // Among the events before its join, a subscriber must skip changes of presence.
+	needsUserList := c.missedNotices     // The ring has dropped changes of presence that the subscriber lacks.
+	return isInTail && isPastJoin && !needsUserList
 }

@@ -21,18 +21,19 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 	if p.lostTail.Load() {
 		return fmt.Errorf("append to partition %d: %w: %w", partition, roomlog.ErrRefused, roomlog.ErrLostTail)
 	}
-	// A new room's creation must survive a power failure. Otherwise the room would vanish, and its clients could not
-	// be told which of its messages were lost. Records that affect permissions must survive one too.
-	onlyReact := roomlog.IsReactionOnly(records)
-	synced := !onlyReact && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.NeedsSync() })
-	known, err := p.appendTx(synced, func(w *writer) error {
+	// Messages and reactions are not synced to disk, because they are frequent, and clients are told if a power failure
+	// has lost some. Rooms, permissions and deletions must survive one.
+	isReaction := roomlog.IsReactionOnly(records)
+	synced := !isReaction && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.NeedsSync() })
+	mayRemoveText := !isReaction // A reaction replaces its message too, but with the same text.
+	outcomeKnown, err := p.appendTx(synced, func(w *writer) error {
 		if err := w.checkOwner(epoch); err != nil {
 			return err
 		}
 		for i := range records {
 			r := &records[i]
-			room, ok := p.roomIDs[r.Room]
-			if !ok || r.Kind == roomlog.KindCreated {
+			room, isCached := p.roomIDs[r.Room]
+			if !isCached || r.Kind == roomlog.KindCreated {
 				if found == nil {
 					found = map[string]int64{}
 				}
@@ -41,36 +42,15 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 					return err
 				}
 			}
-			if r.Seq > maxSeq {
-				return fmt.Errorf("%w: sequence %d", roomlog.ErrRefused, r.Seq)
-			}
-			if r.Kind == roomlog.KindChanged {
-				if err := w.replaceRecord(room, epoch, r, !onlyReact); err != nil {
-					return err
-				}
-				continue
-			}
-			if !r.IsStateOnly() {
-				if err := w.insertRecord(room, epoch, r); err != nil {
-					return err
-				}
-			}
-			if r.Kind == roomlog.KindTopic {
-				if err := w.setDescription(room, r.Content); err != nil {
-					return err
-				}
-			}
-			for _, fact := range r.RoomFacts() {
-				if err := w.setFact(room, fact); err != nil {
-					return err
-				}
+			if err := w.storeRecord(room, epoch, r, mayRemoveText); err != nil {
+				return err
 			}
 		}
 		failpoint.Hit("roomlog.append.inTx")
 		return nil
 	})
 	if err != nil {
-		return l.writeError("append to", partition, known, err)
+		return l.writeError("append to", partition, outcomeKnown, err)
 	}
 	failpoint.Hit("roomlog.append.afterCommit")
 	if failpoint.Fails("roomlog.append.lose") {
@@ -80,6 +60,33 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 		p.writeMu.Lock()
 		maps.Copy(p.roomIDs, found)
 		p.writeMu.Unlock()
+	}
+	return nil
+}
+
+// storeRecord writes a record, and applies it to its room's topic and settings. If mayRemoveText is true, the text that a
+// changed message replaces is marked for erasure.
+func (w *writer) storeRecord(room int64, epoch uint64, r *roomlog.Record, mayRemoveText bool) error {
+	if r.Seq > maxSeq {
+		return fmt.Errorf("%w: sequence %d", roomlog.ErrRefused, r.Seq)
+	}
+	if r.Kind == roomlog.KindChanged {
+		return w.replaceRecord(room, epoch, r, mayRemoveText)
+	}
+	if !r.IsStateOnly() {
+		if err := w.insertRecord(room, epoch, r); err != nil {
+			return err
+		}
+	}
+	if r.Kind == roomlog.KindTopic {
+		if err := w.setDescription(room, r.Content); err != nil {
+			return err
+		}
+	}
+	for _, fact := range r.RoomFacts() {
+		if err := w.setFact(room, fact); err != nil {
+			return err
+		}
 	}
 	return nil
 }
