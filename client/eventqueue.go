@@ -12,6 +12,12 @@ type eventQueue struct {
 	lastFull  time.Time     // when reads were last paused because the queue was full
 }
 
+// hasBeenReading reports whether the session has read from its connections for longer than d without a pause. Otherwise a
+// response that seems overdue may only be unread.
+func (s *Session) hasBeenReading(d time.Duration, now time.Time) bool {
+	return now.Sub(s.events.lastFull) > d
+}
+
 // queuedEvent is an unread event.
 type queuedEvent struct {
 	event     Event

@@ -127,11 +127,12 @@ func (r *room) sendJoin(now time.Time) {
 // was abandoned but succeeded anyway, the session leaves the room at that shard, and marks the leave as temporary if
 // it is about to rejoin.
 func (r *room) handleJoinResponse(l *link, answer comms.Event) {
-	if r.shard != l || r.state != stateJoining {
+	if isAbandoned := r.shard != l || r.state != stateJoining; isAbandoned {
 		refused, _ := answer.(comms.Error)
-		// This join was abandoned, but it or an earlier attempt has put the user in the room at that shard.
-		if _, in := answer.(comms.UserJoinedRoom); in || refused.Code == comms.CodeJoined {
-			l.leaveRoom(comms.LeaveRoom{Room: r.name, Back: l.session.joinedRoom(r.name) != nil}, func(comms.Event) {})
+		_, hasSucceeded := answer.(comms.UserJoinedRoom)
+		if hasSucceeded || refused.Code == comms.CodeJoined { // The latter means that an earlier attempt has succeeded.
+			willRejoin := l.session.joinedRoom(r.name) != nil
+			l.leaveRoom(comms.LeaveRoom{Room: r.name, Back: willRejoin}, func(comms.Event) {})
 		}
 		return
 	}
@@ -166,11 +167,11 @@ func (r *room) handleJoinError(e comms.Error) {
 // stepJoining sends the join as soon as possible, and tries another shard if this one does not respond.
 func (r *room) stepJoining(now time.Time) {
 	s, l := r.session, r.shard
-	limit, suspect := s.shards.suspects[l.addr]
+	limit, isSuspect := s.shards.suspects[l.addr] // A shard that was unresponsive before gets less time.
 	switch {
 	case r.mayJoin():
 		r.sendJoin(now)
-	case suspect && now.Sub(r.locating.askedAt) > limit && now.Sub(s.events.lastFull) > limit:
+	case isSuspect && now.Sub(r.locating.askedAt) > limit && s.hasBeenReading(limit, now):
 		r.retryLater(errNoAnswer, 0)
 		s.markSuspect(l, 2*limit) // Double the join timeout, as the shard may just be slow.
 	case l.overdue(r.locating.askedAt, now):
@@ -200,7 +201,7 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 			Slow:     milliseconds(e.Slow),
 			Audience: e.Audience,
 		})
-	} else if !e.Silent {
+	} else if hasUserList := !e.Silent; hasUserList { // After a crash, the list follows later.
 		s.events.add(People{e.Room, e.Users, e.Count, e.Head, e.Own})
 	}
 	if r.audience != e.Audience { // It has changed while the session was disconnected.

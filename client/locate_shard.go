@@ -48,8 +48,9 @@ func (r *room) handleLocateResponse(reportedAddr string, e comms.Event) {
 	}
 }
 
-// handleLocated handles the router's response that the shard at addr owns the room. The question came from findShard,
-// from stepFailoverWatch because records are stuck, or from the application, whose queries must not move the room.
+// handleLocated handles the router's response that the shard at addr owns the room. The response does not say who has asked,
+// so the room's state decides: findShard waits for it, or stepFailoverWatch has recently asked because records are stuck.
+// Otherwise the application has asked, and the room stays where it is.
 func (r *room) handleLocated(addr string) {
 	r.watch.addr = addr
 	now := time.Now()

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"errors"
-	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -61,28 +60,33 @@ func (r *room) retryLater(err error, minPause time.Duration) {
 // reportOutage emits a RoomLink reporting that no shard serves the room. It does so once per outage, and again if a
 // later rejection gives a better reason.
 func (r *room) reportOutage(err error) {
-	var refused, reported *RefusedError
-	// A server's rejection is a better reason than the one reported, except for CodeNotReady, which explains nothing
-	// and soon passes. So is the address of an unreachable relay.
-	better := false
-	if errors.As(err, &refused) {
-		better = refused.Code != comms.CodeNotReady || strings.HasPrefix(refused.Message, unreachableRelayText)
-	}
-	if errors.As(r.outage, &reported) && better {
-		better = refused.Code != reported.Code
-	}
-	if r.outage == nil || better {
+	if r.outage == nil || isBetterReason(err, r.outage) {
 		r.outage = err
 		r.session.events.add(RoomLink{Room: r.name, State: LinkReconnecting, Err: err})
 	}
 }
 
+// isBetterReason reports whether err tells the user more about an outage than the reported error.
+func isBetterReason(err, reported error) bool {
+	refusal, isRefusal := errors.AsType[*RefusedError](err)
+	if !isRefusal {
+		return false
+	}
+	_, namesRelay := errors.AsType[unreachableRelayError](err)
+	if refusal.Code == comms.CodeNotReady && !namesRelay { // A shard that is not ready explains nothing, and soon is.
+		return false
+	}
+	earlier, wasRefusal := errors.AsType[*RefusedError](reported)
+	return !wasRefusal || earlier.Code != refusal.Code
+}
+
 // connectionLost starts locating the room again after its connection has closed. A shard that was serving the room is
 // retried once immediately, in case only the network failed.
 func (r *room) connectionLost(err error) {
-	served, addr := r.state == stateUp, cmp.Or(r.shard.replaces, r.shard.addr)
+	wasServed := r.state == stateUp
+	addr := cmp.Or(r.shard.replaces, r.shard.addr) // If the connection stood in for another relaying router, try that one.
 	r.retryLater(err, 0)
-	if served {
+	if wasServed {
 		r.locating.hint, r.locating.retryAt = addr, time.Time{}
 	}
 }

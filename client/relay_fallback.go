@@ -74,7 +74,10 @@ func (s *Session) endFallback(login *link) {
 	}
 }
 
-const unreachableRelayText = "cannot reach the relaying router at "
+// unreachableRelayError is a RefusedError that names the address of a relaying router which does not respond.
+type unreachableRelayError struct{ *RefusedError }
+
+func (e unreachableRelayError) Unwrap() error { return e.RefusedError }
 
 // unreachableRelay explains why l failed with cause, if it led to a relaying router. Otherwise it returns nil. The error
 // is a RefusedError, because front ends display only those as the reason for a wait.
@@ -87,7 +90,8 @@ func (s *Session) unreachableRelay(l *link, cause error) error {
 	hasNeverWorked := !s.shards.reached && l.addr == s.shards.public && !wsconn.IsURL(l.addr)
 	switch reason := dialFailureReason(cause); {
 	case s.awaitsRelay(l):
-		return &RefusedError{Code: comms.CodeNotReady, Message: unreachableRelayText + l.addr + ": " + reason}
+		message := "cannot reach the relaying router at " + l.addr + ": " + reason
+		return unreachableRelayError{&RefusedError{Code: comms.CodeNotReady, Message: message}}
 	case hasNeverWorked && !tlsconn.IsConfigError(cause): // For example, a container's port has another public number.
 		return &RefusedError{Code: comms.CodeNotReady, Message: fmt.Sprintf(
 			"cannot use %s, the server's --public address: %s; set --public to an address that clients reach, such as %s",

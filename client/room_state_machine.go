@@ -94,8 +94,11 @@ func (r *room) stepLeaving(now time.Time) {
 // may take. The connection may have been dropped silently while the shard is healthy, in which case no router reports
 // a move.
 func (r *room) shardIsSilent(now time.Time) bool {
-	return r.outbox.oldestWait(now) > comms.FrameTimeout && now.Sub(r.shard.traffic.lastRead) > comms.FrameTimeout &&
-		now.Sub(r.session.events.lastFull) > comms.FrameTimeout
+	const limit = comms.FrameTimeout
+	if r.outbox.oldestWait(now) <= limit {
+		return false
+	}
+	return now.Sub(r.shard.traffic.lastRead) > limit && r.session.hasBeenReading(limit, now)
 }
 
 // settled reports whether the room has no pending work: it is joined, has nothing to send and has no gap.

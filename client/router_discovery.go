@@ -114,7 +114,8 @@ func (l *link) isSilent(now time.Time) bool {
 		}
 	}
 	since := l.traffic.unansweredSince
-	return !since.IsZero() && now.Sub(since) > limit && now.Sub(l.traffic.lastRead) > limit && now.Sub(l.session.events.lastFull) > limit
+	hasReadNothing := now.Sub(l.traffic.lastRead) > limit && l.session.hasBeenReading(limit, now)
+	return !since.IsZero() && now.Sub(since) > limit && hasReadNothing
 }
 
 // isRouterHostQuiet reports whether the session has long received nothing from its router, nor from a shard on the

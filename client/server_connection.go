@@ -70,7 +70,10 @@ func (t *traffic) update(conn *comms.Conn, now time.Time) {
 // reads does not count.
 func (l *link) overdue(since, now time.Time) bool {
 	owed := now.Sub(since)
-	return owed > responseTimeout && now.Sub(l.session.events.lastFull) > responseTimeout && (now.Sub(l.traffic.lastRead) > responseTimeout || owed > slowResponseTimeout)
+	if owed <= responseTimeout || !l.session.hasBeenReading(responseTimeout, now) {
+		return false
+	}
+	return now.Sub(l.traffic.lastRead) > responseTimeout || owed > slowResponseTimeout
 }
 
 // open starts a goroutine that dials the server, sends the hello and reads. The loop calls handle for each event, and

@@ -240,7 +240,8 @@ func (s *Session) mayRepeat(refusal *RefusedError) bool {
 
 // shardTooOld closes the connection to a shard that is too old to accept relays, and fails the joins waiting for it.
 func (s *Session) shardTooOld(l *link) {
-	why := &RefusedError{Code: comms.CodeVersion, Message: fmt.Sprintf("the shard at %s is older than this router and rejects relayed clients: upgrade the shards first", l.addr)}
+	message := fmt.Sprintf("the shard at %s is older than this router and rejects relayed clients: upgrade the shards first", l.addr)
+	why := &RefusedError{Code: comms.CodeVersion, Message: message}
 	if now := time.Now(); now.Sub(s.relay.warnedAt) > time.Minute {
 		s.relay.warnedAt = now
 		s.opts.Logger.Error("a shard is older than this router: upgrade the shards first, or downgrade the router to their version", "addr", l.addr)
