@@ -14,7 +14,7 @@ type Table struct {
 	owners  []int32 // for each partition, its owner's index in shards; empty without shards
 	shards  []Member
 	version uint64
-	pins    Pins
+	pins    Pins   // partitions that are assigned to a named shard instead of by the hash ring; see pins.go
 	ring    *Table // the table without pins; nil if this is that table
 }
 

@@ -193,9 +193,9 @@ func (req request) locate(c comms.Locate) {
 		return
 	}
 	p.mu.Lock()
-	epoch, known := p.epoch, p.rooms[c.Room] != nil || comms.IsPrivate(c.Room) // Do not reveal whether a private room exists.
+	epoch, isOpen := p.epoch, p.rooms[c.Room] != nil
 	p.mu.Unlock()
-	if !known {
+	if !isOpen && !comms.IsPrivate(c.Room) { // The response must not reveal whether a private room exists.
 		if _, _, err := s.server.opts.Log.Head(s.ctx, p.id, c.Room); errors.Is(err, roomlog.ErrNoRoom) {
 			req.reject(storageError(err, c.Room), c.Room)
 			return
@@ -206,7 +206,7 @@ func (req request) locate(c comms.Locate) {
 	owner, assigned := table.Owner(p.id)
 	pinned := table.Pinned(p.id)
 	if s.server.opts.Accounts.Pin(p.id).Exception {
-		pinned = ""
+		pinned = "" // The table also pins partitions to balance the load, but only an operator's pins are reported.
 	}
 	req.reply(comms.Located{
 		Room: c.Room, Partition: p.id, Shard: s.server.opts.Name, Addr: self.Client, Epoch: epoch,

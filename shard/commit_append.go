@@ -89,9 +89,7 @@ func (p *partition) reacquire(epoch uint64, lost error) {
 			s.logger.Warn("cannot reacquire a partition to reload its rooms after storage lost records", "partition", p.id, "err", err)
 			return
 		}
-		// Fenced discards the rooms of the old epoch, even if this shard has the new one. readOutcome keeps them instead,
-		// because there the log has lost nothing.
-		s.manager.Fenced(p.id, epoch)
+		s.manager.Fenced(p.id, epoch) // closes the rooms of the old epoch, whichever shard owns the partition now
 	})
 }
 
@@ -129,7 +127,7 @@ func (p *partition) resolveOutcome(records []roomlog.Record, epoch uint64) (stor
 			return stored
 		}
 		if errors.Is(err, roomlog.ErrFenced) || s.ctx.Err() != nil || p.hasEnded() {
-			s.manager.Fenced(p.id, epoch)
+			s.manager.Fenced(p.id, epoch) // closes the rooms, whose state is unknown
 			return nil
 		}
 		s.outages.outcomes.Observe(err, "partition", p.id)

@@ -13,7 +13,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// commandTimeout limits how long one command may delay the session's later commands.
+// commandTimeout is how long a command keeps waiting or retrying, and so delays the session's later commands. It does not
+// interrupt a call to storage.
 const commandTimeout = time.Second
 
 // enterRoom gives a command access to a room, without joining it. It finds the room's partition, loads the room, and
@@ -188,8 +189,8 @@ func (p *partition) storeAndWait(ctx context.Context, name string, queue recordQ
 	return errRecordPending
 }
 
-// acquirePartition returns a partition if this shard owns it or can acquire it within timing.commandTimeout. Its error
-// is a *comms.Error or an *ownership.RedirectError, and can be sent to the client.
+// acquirePartition returns a partition if this shard owns it or can acquire it, and retries for timing.commandTimeout. Its
+// error is a *comms.Error or an *ownership.RedirectError, and can be sent to the client.
 func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, error) {
 	began := time.Now()
 	for {

@@ -38,14 +38,16 @@ type handover struct {
 // writtenAt returns when the handover was written, in Unix milliseconds by the writer's clock.
 func (h *handover) writtenAt() int64 { return h.Deadline - moveGrace.Milliseconds() }
 
-// remaining returns how much time was left until one of the handover's deadlines when it was written. If the handover is
-// older than clock skew can explain, it has waited in storage, and its age is subtracted.
+// remaining returns how much time is left until one of the handover's deadlines.
+//
+// Normally the handover was just written, and the result is the time that was left then. But a partition is acquired only
+// on first use. If the handover is so old that its deadlines have passed even with skewed clocks, the result is negative.
 func (h *handover) remaining(deadline int64, now time.Time) time.Duration {
-	left := time.Duration(deadline-h.writtenAt()) * time.Millisecond
-	if age := now.Sub(time.UnixMilli(h.writtenAt())); age > moveGrace+comms.ClockSkew {
-		left -= age
+	hasExpired := now.After(time.UnixMilli(h.Deadline).Add(comms.ClockSkew))
+	if hasExpired {
+		return min(time.UnixMilli(deadline).Sub(now), moveGrace)
 	}
-	return min(left, moveGrace)
+	return min(time.Duration(deadline-h.writtenAt())*time.Millisecond, moveGrace)
 }
 
 // writeHandover encodes the handover of a paused partition, omitting what does not fit. The caller holds mu.

@@ -76,8 +76,8 @@ func (r *ownershipHooks) Stop(ctx context.Context, partition int) ([]byte, error
 // storeThrottledLimit is how long storeThrottled delays a move. In a busy partition, the queue may never be empty.
 const storeThrottledLimit = 2 * time.Second
 
-// storeThrottled stores all messages that the rate limit or slow mode is delaying. Their senders may have quit, and
-// would then not resend them to the next owner.
+// storeThrottled queues the messages that the rate limit or slow mode is delaying, and waits up to storeThrottledLimit until
+// they are stored. Their senders may have quit, and would then not resend them to the next owner.
 func (p *partition) storeThrottled(ctx context.Context) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -51,13 +51,15 @@ type resumeSearch struct {
 }
 
 // nextStep decides how the join continues. The point is valid with resumeNow. The caller holds the partition's mu.
+//
+// A loss of records takes the most steps: searchLog finds it, confirmOwner follows, and searchLog runs again.
 func (s *resumeSearch) nextStep(r *openRoom) (resumeStep, resumePoint) {
 	seen := s.command.After
 	if seen == nil {
 		return resumeNow, resumePoint{}
 	}
 	isAhead := seen.Seq > r.Head().Seq
-	hasUnknownRecords := isAhead || s.found.historyLost
+	hasUnknownRecords := isAhead || s.found.historyLost // s.found is zero until searchLog has run.
 	if hasUnknownRecords && s.confirmed != r.partition {
 		return confirmOwner, resumePoint{}
 	}

@@ -37,7 +37,9 @@ func (a *actor) submit(rec roomlog.Record, attempt room.Attempt) {
 	if !attempt.Again {
 		a.dedup = nil // The client has finished resending, so the results of earlier searches of the log can be freed.
 	}
-	a.session.enableStamps() // On a server with bots, the shard's first message waits for a change of their post IDs.
+	// This does nothing after the shard's first message. Before that, it may wait for another shard, which makes the IDs
+	// that bots use for messages unique across restores.
+	a.session.enableStamps()
 	for {
 		p, r := a.lockRoomOrReject(&rec, attempt)
 		if r == nil {

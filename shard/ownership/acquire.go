@@ -32,8 +32,8 @@ const (
 	maxAcquireAttempts = 4
 )
 
-// Hold returns this shard's ownership of a partition, acquiring it on first use. The error is a *RedirectError,
-// ErrNotReady, or one that wraps roomlog.ErrRefused.
+// Hold returns this shard's ownership of a partition, acquiring it on first use. The error is a *RedirectError if another
+// shard serves the partition, ErrNotReady if the caller should retry, or else that of storage or ctx.
 func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	slot := &k.slots[partition]
 	h := slot.held.Load()

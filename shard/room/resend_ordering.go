@@ -16,7 +16,7 @@ import (
 
 // seat is the state of one connection that has joined the room.
 type seat struct {
-	number     uint64      // serial number of the join; a later join has a higher number
+	joinOrder  uint64      // serial number of the join; a later join has a higher number
 	rejections *rejections // messages that the client must resend; nil if there are none
 	// deferred holds the rejections that were left when the client seemed to start resending. They apply again if the
 	// resent message turns out to be stored already; see markAlreadyStored. It may be nil.
@@ -42,11 +42,11 @@ const maxRejections = 1024
 // errOutOfOrder rejects a message that was sent after a rejected one.
 var errOutOfOrder = &comms.Error{Code: comms.CodeOutOfOrder, Message: "an earlier message was rejected and must be resent first", Retry: 1}
 
-// accepts reports whether an incoming message is in order, and records it as rejected if not. After a rejection, it
+// noteArrival reports whether an incoming message is in order, and records it as rejected if not. After a rejection, it
 // accepts only the message with which the client starts resending. That is normally the first rejected message. If that
 // one may already be stored, it can also be a later one that arrives again, which shows that the client has gone back
 // to it.
-func (s *seat) accepts(id string) bool {
+func (s *seat) noteArrival(id string) bool {
 	if s.rejections == nil {
 		return true
 	}
@@ -61,9 +61,9 @@ func (s *seat) accepts(id string) bool {
 	return false
 }
 
-// markAlreadyStored is called after accepts if the message turns out to be stored already. Such a message does not
+// markAlreadyStored is called after noteArrival if the message turns out to be stored already. Such a message does not
 // prove that the client has started resending in order: it may be an old message that was sent after the rejected ones.
-// The rejections that accepts has set aside therefore apply again.
+// The rejections that noteArrival has set aside therefore apply again.
 func (s *seat) markAlreadyStored() {
 	if s.rejections == nil {
 		s.rejections = s.deferred
@@ -71,8 +71,8 @@ func (s *seat) markAlreadyStored() {
 	s.deferred = nil
 }
 
-// markQueued is called after accepts if the message is new. The client has started resending in order, so the rejections
-// that accepts has set aside no longer matter.
+// markQueued is called after noteArrival if the message is new. The client has started resending in order, so the rejections
+// that noteArrival has set aside no longer matter.
 func (s *seat) markQueued() { s.deferred = nil }
 
 // after returns the rejections that follow index i, or nil if there are none.
@@ -149,7 +149,7 @@ func (r *rejections) add(q *queued) { r.ids = append(r.ids, strings.Clone(q.mess
 // InOrder reports whether a message from a person in the room passes the ordering check. If not, it adds the
 // rejection to effects.
 func (r *Room) InOrder(effects *Effects, person *Person, id string) bool {
-	if r.seats[person].accepts(id) {
+	if r.seats[person].noteArrival(id) {
 		return true
 	}
 	effects.add(Effect{Type: Rejected, To: person, ID: id, Err: errOutOfOrder})

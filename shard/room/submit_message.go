@@ -45,8 +45,8 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, atte
 		return Settled
 	}
 	// After a rejection, later messages are out of order until the client resends the rejected one (resend_ordering.go).
-	// The seat must see every message, but a stored one is acknowledged in any order, so the verdict is applied below.
-	inOrder := seat.accepts(rec.ID)
+	// A message that is already stored is acknowledged in any order, so inOrder matters only further down.
+	inOrder := seat.noteArrival(rec.ID)
 	rec, status, known := r.findFirstCopy(rec)
 	if firstCopyIsStored := known != nil && known.Record.Seq != 0; firstCopyIsStored {
 		releaseUpload(effects, rec, &known.Record) // A resend may have uploaded its file again.
@@ -158,7 +158,7 @@ func (r *Room) reassignToNewerConnection(effects *Effects, m *Message, person *P
 		return
 	}
 	queuedSeat := r.seats[q.from] // nil if that connection has left
-	if queuedSeat != nil && queuedSeat.number > r.seats[person].number {
+	if queuedSeat != nil && queuedSeat.joinOrder > r.seats[person].joinOrder {
 		effects.add(Effect{Type: Replaced, To: person}) // The duplicate itself came over the older connection.
 		return
 	}
