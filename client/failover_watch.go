@@ -30,6 +30,29 @@ const (
 	maxLocateInterval = time.Second             // maximum interval between asking the router whether a stuck room has moved
 )
 
+// noteNamed records that the router has named a shard for the room, which it therefore watches.
+func (w *failoverWatch) noteNamed(addr string) { w.addr = addr }
+
+// requireReport makes the next reportShard send a report, even for the same shard as before.
+func (w *failoverWatch) requireReport() { w.addr = "" }
+
+func (w *failoverWatch) needsReport() bool { return w.addr == "" }
+
+// reportJoinAttempt reports the shard before it has responded to the join, so that the router sends a notice if it is dead.
+func (r *room) reportJoinAttempt() {
+	r.watch.routerDisagrees = false
+	r.reportShard()
+}
+
+// reportJoined repeats the report if the router has disagreed with it, because its table may have caught up by now.
+func (r *room) reportJoined() {
+	if r.watch.routerDisagrees {
+		r.watch.routerDisagrees = false
+		r.watch.requireReport()
+	}
+	r.reportShard()
+}
+
 // reportShard tells the router at which shard the room is joined or being joined, so that the router watches it for
 // failure. It does nothing if that shard is already watched.
 func (r *room) reportShard() {
@@ -43,7 +66,7 @@ func (r *room) reportShard() {
 // stepFailoverWatch tells the router the room's shard again, if the router rejected that before and the pause is over.
 // If a posted record is stuck, it also asks the router whether the room has moved.
 func (r *room) stepFailoverWatch(now time.Time) {
-	if r.watch.addr == "" && !now.Before(r.watch.reportAt) {
+	if r.watch.needsReport() && !now.Before(r.watch.reportAt) {
 		r.reportShard()
 	}
 	if router := r.session.routers.current; router != nil && r.isStuck(now) {
@@ -70,12 +93,12 @@ func (r *room) handleReportResponse(reportedAddr string, e comms.Event) {
 		isJoiningThere := r.state == stateJoining && r.watch.addr == reportedAddr
 		isJoinedThere := r.state == stateUp && r.shard.addr == reportedAddr
 		if isJoiningThere {
-			r.watch.routerDisagrees = e.Addr != reportedAddr // After the join, handleJoined reports the shard again.
+			r.watch.routerDisagrees = e.Addr != reportedAddr // See reportJoined.
 		} else if isJoinedThere && !r.shard.serves(e.Addr) {
 			r.session.probeShard(r.shard)
 		}
 	case comms.Error: // The router may not be watching the shard, so report it again after a pause.
-		r.watch.addr = ""
+		r.watch.requireReport()
 		r.watch.reportAt = time.Now().Add(max(milliseconds(e.Retry), reportPause))
 	}
 }
@@ -83,12 +106,12 @@ func (r *room) handleReportResponse(reportedAddr string, e comms.Event) {
 // handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
 func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	s, from := r.session, r.shard
-	// The notice does not name the shard that is gone. If the router has answered all reports, it is the one at watch.addr.
-	// Otherwise it may be an earlier one, and the router will watch the reported shard again.
+	// The notice does not name the shard that is gone. Normally it is the watched one. But if the room has just moved from
+	// A to B, and its report is unanswered, the notice may be about A. B must not be blamed then.
 	goneAddr := ""
 	if !router.hasPendingShardReport(r.name) {
 		goneAddr = r.watch.addr
-		r.watch.addr = e.Addr // The router now watches the new shard.
+		r.watch.noteNamed(e.Addr)
 	}
 	if isAlreadyThere := from != nil && from.serves(e.Addr); isAlreadyThere {
 		return

@@ -52,7 +52,7 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 			return s.revoked
 		case s.joinedRoom(name) != nil:
 			return &RefusedError{Code: comms.CodeJoined, Message: "you are already in #" + name}
-		case s.rooms[name] != nil:
+		case s.rooms[name] != nil: // The room is being left, and is joined again after that.
 			s.rooms[name].leave.next = r
 		default:
 			s.rooms[name] = r
@@ -91,8 +91,7 @@ func (r *room) joinAt(addr string, now time.Time) {
 	if r.mayJoin() {
 		r.sendJoin(now) // Do not wait for the loop's next tick.
 	}
-	r.watch.routerDisagrees = false
-	r.reportShard() // Report now, so that the router notifies us if this shard is dead.
+	r.reportJoinAttempt()
 }
 
 // mayJoin reports whether the join can be sent. It must wait for the response to any earlier join or leave of the
@@ -208,11 +207,7 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 		r.audience = e.Audience
 		s.events.add(FactTold{Room: e.Room, Fact: e.Audience.Fact()})
 	}
-	if r.watch.routerDisagrees {
-		// The router disagreed about the room's shard, but may have caught up by now. Report the shard again.
-		r.watch.addr, r.watch.routerDisagrees = "", false
-	}
-	r.reportShard()
+	r.reportJoined()
 	s.events.add(RoomLink{Room: r.name, State: LinkUp, Shard: r.shard.name, Addr: r.shard.addr, Epoch: e.Epoch, ServedBy: e.Shard})
 	r.renewSeats()
 }

@@ -52,7 +52,7 @@ func (r *room) handleLocateResponse(reportedAddr string, e comms.Event) {
 // so the room's state decides: findShard waits for it, or stepFailoverWatch has recently asked because records are stuck.
 // Otherwise the application has asked, and the room stays where it is.
 func (r *room) handleLocated(addr string) {
-	r.watch.addr = addr
+	r.watch.noteNamed(addr)
 	now := time.Now()
 	hasRecentStuckQuery := now.Sub(r.watch.stuckQueryAt) < responseTimeout
 	isStillStuck := r.state == stateUp && len(r.outbox.records) > 0

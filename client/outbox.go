@@ -8,6 +8,9 @@ import (
 )
 
 // outbox holds a room's posted but unacknowledged records.
+//
+// A router uses a session too, as a Relay for many users. Each record then names its user's Seat in the room. A user's own
+// px client resends its messages itself, whereas the Relay does that for others, such as webhooks.
 type outbox struct {
 	records      []*outgoing // unacknowledged records, oldest first, which is the sending order
 	inFlight     int         // number of leading records that need no sending now; a rejection or a join resets it
@@ -28,8 +31,8 @@ func (b *outbox) find(id string) int {
 }
 
 // findByUser returns the index of the record that a relayed user posted with the given ID, or -1. A Relay calls it for
-// every record of the room, and its outbox may be long, so the search ends shortly after the records in flight. The margin
-// finds the oldest records also after inFlight was reset. A record that is missed is acknowledged when it is resent.
+// every record of the room, so it must not search all of a long outbox. It searches the records in flight, and a few more
+// in case inFlight was just reset. Any margin is safe, because a record that is missed is acknowledged when it is resent.
 func (b *outbox) findByUser(user, id string) int {
 	sent := b.records[:min(b.inFlight+window, len(b.records))]
 	return slices.IndexFunc(sent, func(o *outgoing) bool { return o.ID == id && o.seat.User == user })

@@ -13,7 +13,7 @@ import (
 // locatedRoom is a room that a connection has located. The connection is notified when the room's node is gone.
 type locatedRoom struct {
 	boot       string // boot ID of the node that serves the room
-	connected  bool   // the client has reported a shard for the room, so it has joined the room
+	connected  bool   // the client has reported a shard for the room, which it does when it joins
 	lastLocate uint64 // conn.locateCount at the last locate for this room
 
 	// unknownAddr is the address that the client reported, for as long as gossip lists no node there. A client can
