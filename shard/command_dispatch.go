@@ -9,7 +9,8 @@ import (
 )
 
 // request is a command being handled. Its methods are the command handlers. Responses go through reply, send
-// or reject, except those that attach or detach an event buffer. All echo the request ID (tag) that the client chose.
+// or reject, except those that attach or detach an event buffer. They echo the request ID (tag) that the client chose.
+// A message or a topic is instead acknowledged or rejected under its own ID.
 type request struct {
 	session *session
 	actor   *actor // the user on whose behalf the command was sent

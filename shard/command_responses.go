@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/shard/room"
 )
 
-// reply queues a response without flushing it. Only the session's reader goroutine may call it; the reader flushes
-// before it waits for the next command.
+// reply queues a response without flushing it. The session's reader flushes before it waits for the next command, and
+// asyncForRouters does after its handler.
 func (req request) reply(e comms.Event) {
 	b := borrowBuffer()
 	defer buffers.Put(b)

@@ -54,7 +54,7 @@ func (req request) changeMessages(c comms.SetFact) {
 // queueMessageChange queues the record of an edit, a deletion or a reaction. The since parameter collects the changes
 // that other commands have made to the messages after they were read from the log. The caller holds p.mu.
 func (req request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead) {
-	change := &room.Change{Former: former, Answer: func(err error) {
+	change := &room.Change{FormerTopic: former, Answer: func(err error) {
 		if _, changes := fact.Messages(); changes && fact.Value == "" && err == nil {
 			p.server.deleteFiles(messages)
 		}

@@ -18,9 +18,9 @@ import (
 const commandTimeout = time.Second
 
 // enterRoom gives a command access to a room, without joining it. It finds the room's partition, loads the room, and
-// checks the actor's login and permission. Every room command uses it, except that messages to an open room use
-// lockOpenRoom. It starts over if the partition moves in the meantime, or if the room first had to store a record about
-// the actor; see dueRecordQueuer. Its errors can be sent to the client.
+// checks the actor's login and permission. Every command that reads or changes a room uses it, except that messages to an
+// open room use lockOpenRoom. It starts over if the partition moves in the meantime, or if the room first had to store a
+// record about the actor; see dueRecordQueuer. Its errors can be sent to the client.
 //
 // p.mu is held on return exactly if r is not nil. r is nil after an error, and for room.ActHistory and room.ActCreate,
 // which only look the room up in the log. These actions therefore work even while the room is moving or its newest
@@ -55,7 +55,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 		if err != nil {
 			return nil, nil, roomHead{}, err
 		}
-		found, err := p.findRoom(s.ctx, lookUp, name, action)
+		found, err := p.findRoom(s.ctx, lookUp, name, action) // If found.open is set, p.mu is now held.
 		if err != nil {
 			if err := s.prepareRetry(p, name, action, err); err != nil {
 				return nil, nil, roomHead{}, err
@@ -69,7 +69,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 		}
 		queuePrerequisite := a.dueRecordQueuer(&found.facts, action, refusal == nil)
 		if refusal == nil && queuePrerequisite == nil {
-			return p, found.open, found.head, nil
+			return p, found.open, found.head, nil // The caller releases p.mu.
 		}
 
 		if found.open != nil {
@@ -93,6 +93,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 // checkBeforeEntering runs the checks that do not depend on the room's settings.
 func (a *actor) checkBeforeEntering(name string, action room.Action) error {
 	s := a.session
+	// Sending and leaving require an earlier join, which has checked the login. Revoking a login removes it from its rooms.
 	if action != room.ActLeave && action != room.ActSend {
 		if err := s.server.checkWithAccountReload(s.ctx, a.Key, a.checkLogin); err != nil {
 			return err

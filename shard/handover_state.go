@@ -18,7 +18,7 @@ const (
 // of the rooms that have connected users. The next owner need not read those records if the log still ends with them.
 // Their text is omitted, because a message may be deleted later and must not survive in the owner record.
 //
-// The two owners' clocks may differ, so the next owner converts each time to a duration; see remaining.
+// The two owners' clocks may differ, so the next owner converts the times; see localTime.
 type handover struct {
 	// Deadline is the time until which the users in Rooms count as present. All times are in Unix milliseconds.
 	Deadline int64 `json:"deadline"`
@@ -38,16 +38,15 @@ type handover struct {
 // writtenAt returns when the handover was written, in Unix milliseconds by the writer's clock.
 func (h *handover) writtenAt() int64 { return h.Deadline - moveGrace.Milliseconds() }
 
-// remaining returns how much time is left until one of the handover's deadlines.
-//
-// Normally the handover was just written, and the result is the time that was left then. But a partition is acquired only
-// on first use. If the handover is so old that its deadlines have passed even with skewed clocks, the result is negative.
-func (h *handover) remaining(deadline int64, now time.Time) time.Duration {
-	hasExpired := now.After(time.UnixMilli(h.Deadline).Add(comms.ClockSkew))
-	if hasExpired {
-		return min(time.UnixMilli(deadline).Sub(now), moveGrace)
-	}
-	return min(time.Duration(deadline-h.writtenAt())*time.Millisecond, moveGrace)
+// localTime converts one of the handover's times to this shard's clock, as if the handover had been written just now.
+func (h *handover) localTime(t int64, now time.Time) time.Time {
+	return now.Add(min(time.Duration(t-h.writtenAt())*time.Millisecond, moveGrace))
+}
+
+// hasExpired reports whether the handover's users no longer count as present, even if the owners' clocks differ. That
+// happens because a partition is acquired only on first use.
+func (h *handover) hasExpired(now time.Time) bool {
+	return now.After(time.UnixMilli(h.Deadline).Add(comms.ClockSkew))
 }
 
 // writeHandover encodes the handover of a paused partition, omitting what does not fit. The caller holds mu.
@@ -115,18 +114,21 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 		age := time.Duration(h.writtenAt()-h.Unerased) * time.Millisecond
 		p.inheritErasure(now.Add(-age), now)
 	}
+	p.prefetched.tails = h.Tails
+	if h.hasExpired(now) {
+		return
+	}
 	for name, users := range h.Rooms {
 		for _, u := range users {
-			p.disconnected.add(name, u, now.Add(h.remaining(h.Deadline, now)))
+			p.disconnected.add(name, u, h.localTime(h.Deadline, now))
 		}
 	}
 	for name, users := range h.Away {
 		for u, deadline := range users {
-			p.disconnected.add(name, u, now.Add(h.remaining(deadline, now)))
+			p.disconnected.add(name, u, h.localTime(deadline, now))
 		}
 	}
-	if left := h.remaining(h.UnknownUntil, now); h.UnknownUntil > 0 && left > 0 {
-		p.disconnected.unknownUntil = now.Add(left)
+	if h.UnknownUntil > h.writtenAt() {
+		p.disconnected.unknownUntil = h.localTime(h.UnknownUntil, now)
 	}
-	p.prefetched.tails = h.Tails
 }

@@ -37,9 +37,7 @@ func (a *actor) submit(rec roomlog.Record, attempt room.Attempt) {
 	if !attempt.Again {
 		a.dedup = nil // The client has finished resending, so the results of earlier searches of the log can be freed.
 	}
-	// This does nothing after the shard's first message. Before that, it may wait for another shard, which makes the IDs
-	// that bots use for messages unique across restores.
-	a.session.enableStamps()
+	a.session.enableStamps() // one-time setup on a server with bots; otherwise it returns at once
 	for {
 		p, r := a.lockRoomOrReject(&rec, attempt)
 		if r == nil {
@@ -85,7 +83,7 @@ func (a *actor) lockRoomOrReject(rec *roomlog.Record, attempt room.Attempt) (*pa
 // lockOpenRoom returns the room of a record, which the actor has joined, with p.mu held. It returns nil if that would
 // require I/O or waiting; the caller must then use enterRoom.
 func (a *actor) lockOpenRoom(rec *roomlog.Record, attempt room.Attempt) (*partition, *openRoom) {
-	if !a.accountIsUsed() {
+	if !a.accountIsUsed() { // Before an account's first record, storage must note that it can no longer be unregistered.
 		return nil, nil
 	}
 	p, r := a.lockJoinedRoom(rec.Room)

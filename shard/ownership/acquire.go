@@ -171,8 +171,11 @@ func (k *Manager) gatherDecisionInputs(ctx context.Context, partition int) (deci
 
 // askOwnerToYield asks the current owner to release a partition, and returns nil if it did.
 //
-// If the owner is unreachable, this shard's heartbeats carry the request instead, and the client is told to retry. The
-// owner gets wantDelay to read the request there. If it has neither yielded nor died by then, the client is sent to it.
+// If the owner is unreachable, the client's retries cause a series of calls:
+//
+//  1. The first failure adds the partition to this shard's heartbeats, where the owner can read the request.
+//  2. For wantDelay, the owner gets time to release it, and calls return ErrNotReady.
+//  3. If asking then fails again, and the owner is still alive, the client is sent to the owner.
 func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
 	wants := k.monitor.Wants() // the partitions that the heartbeats request, because asking for them has failed
 	sinceFirstFailure, hasFailedBefore := wants.Age(partition)
@@ -226,7 +229,7 @@ func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) 
 	s.askedFor.Store(false)
 	s.confirmedAt.Store(k.monitor.Monotonic(start))
 	wasRequestedInRegistry := k.monitor.Wants().Remove(partition)
-	if shouldKeepAfterAcquire(v, wasRequestedInRegistry) {
+	if shouldKeepAfterAcquire(v, wasRequestedInRegistry) { // A shard that cannot reach this one might request it back.
 		s.keepUntil.Store(k.monitor.Monotonic(k.monitor.Now()) + int64(settleTime))
 	}
 	s.held.Store(h)

@@ -176,8 +176,8 @@ func (p *movePacer) wait(ctx context.Context) error {
 	return ctxtime.Sleep(ctx, delay)
 }
 
-// releaseWantedPartitions releases the partitions that other shards want but cannot ask for directly, provided that no
-// clients of those partitions are reaching this shard either.
+// releaseWantedPartitions answers the requests of shards that cannot reach this one, and therefore list the partitions that
+// they want in their heartbeats (see askOwnerToYield). It releases those that no client is using here.
 func (k *Manager) releaseWantedPartitions(ctx context.Context) {
 	self := k.gossip.Self()
 	for _, e := range k.monitor.Entries() {
@@ -190,14 +190,15 @@ func (k *Manager) releaseWantedPartitions(ctx context.Context) {
 			}
 			s := &k.slots[p]
 			_, activeSessions := k.rooms.Load(p)
-			isKept := k.monitor.Monotonic(k.monitor.Now()) < s.keepUntil.Load()
+			isKept := k.monitor.Monotonic(k.monitor.Now()) < s.keepUntil.Load() // It must not bounce straight back.
 			if !shouldReleaseWanted(k.monitor.IsBeating(e.Boot), isKept, activeSessions) {
 				continue
 			}
+			to := membership.Member{Name: e.Name, Boot: e.Boot, Client: e.Client}
 			var err error
-			if to := (membership.Member{Name: e.Name, Boot: e.Boot, Client: e.Client}); s.held.Load() != nil {
+			if s.held.Load() != nil {
 				err = k.move(ctx, p, to, false)
-			} else {
+			} else { // The owner record may still name this shard, if the response to an acquisition was lost.
 				_, err = k.releaseUnserved(ctx, p, to)
 			}
 			if err != nil {

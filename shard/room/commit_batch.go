@@ -49,11 +49,11 @@ func (r *Room) validateMessage(effects *Effects, q *queued, now int64) (store bo
 // addChange appends a change to the batch, together with the records that it causes and the messages that it modifies.
 // Those messages come last. They keep their sequence numbers and get no entry in r.batch, so r.batch[i] is still records[i].
 func (r *Room) addChange(records []roomlog.Record, q *queued, epoch uint64, now int64) []roomlog.Record {
-	for _, removal := range r.botRemovals(q) {
+	for _, removal := range r.botRemovals(q) { // A user who is removed from a private room takes their bots along.
 		records = r.addToBatch(records, &removal, epoch, now)
 	}
 	records = r.addToBatch(records, q, epoch, now)
-	if topic := q.change.Former.restoreRecord(r); topic != nil {
+	if topic := q.change.FormerTopic.restoreRecord(r); topic != nil { // Deleting the topic brings back the one before.
 		records = r.addToBatch(records, topic, epoch, now)
 	}
 	return append(records, q.change.Replaced...)
@@ -82,8 +82,8 @@ func (r *Room) validateChange(effects *Effects, q *queued) (store bool) {
 		r.reject(effects, q, err) // If err is nil, the change has no effect, and its author is told that it has succeeded.
 		return false
 	}
-	if former := r.replacedClientState(&q.message.Record); former != nil {
-		q.change.Replaced = former
+	if outdated := r.replacedClientState(&q.message.Record); outdated != nil {
+		q.change.Replaced = outdated // A client's saved state is a record too, and saving it deletes the previous one.
 	}
 	return true
 }
@@ -133,7 +133,7 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 		effects.add(Effect{Type: Listed})
 	}
 	if r.facts.Closed() {
-		effects.add(Effect{Type: Changed}) // Without Messages, it discards the text of the whole room.
+		effects.add(Effect{Type: Changed}) // This effect names no messages, so it discards the text of all.
 	}
 	effects.add(published)
 	if c == nil {

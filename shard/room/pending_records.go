@@ -25,8 +25,8 @@ type Change struct {
 	Decide func(*roomlog.Record) (changes bool, err error)
 	Answer func(error) // responds to the author; the error is nil on success
 
-	Replaced []roomlog.Record // new versions of the messages that the record changes; set by Decide
-	Former   *FormerTopic     // finds the topic to restore; nil unless the change deletes a topic
+	Replaced    []roomlog.Record // new versions of the messages that the record changes; set by Decide
+	FormerTopic *FormerTopic     // finds the topic to restore; nil unless the change deletes a topic
 }
 
 // queuedRecordOverhead is how many bytes a queued record counts against its sender's limit on uncommitted bytes, in addition to its

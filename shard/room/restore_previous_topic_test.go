@@ -55,7 +55,7 @@ func TestDeletingTopicRestoresPreviousOne(t *testing.T) {
 		}
 		deleted = append(deleted, former.Copies...)
 		var effects Effects
-		change := &Change{Former: former}
+		change := &Change{FormerTopic: former}
 		change.Decide = func(rec *roomlog.Record) (_ bool, err error) {
 			change.Replaced, err = r.DecideChange(&Person{User: c.by, Operator: true}, comms.DeletionOf(newest.Seq), deleted, epoch, rec)
 			return true, err
