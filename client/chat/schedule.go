@@ -90,7 +90,7 @@ func (sc Scheduler) Action(args string, line command.ScheduleLine) *pending.Acti
 	return a
 }
 
-// Track returns st after the user has entered a line; see state.State.ScheduledRefusal.
+// Track returns st after the user has entered a line, even an invalid one; see state.State.ScheduledRefusal.
 func (sc Scheduler) Track(st state.State, line command.ScheduleLine) state.State {
 	if line.Action != command.ScheduleNew {
 		return st

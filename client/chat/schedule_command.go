@@ -27,6 +27,7 @@ func (c *commands) Schedule(args string) bool {
 	}
 	line, err := sc.Parse(args)
 	if err != nil {
+		*c.st = sc.Track(*c.st, line)
 		return c.refuse("%v", err)
 	}
 	c.runSchedule(sc, args, line, func(error) {})
@@ -51,6 +52,7 @@ func (s *outgoingRunner) Schedule(args string) bool {
 	}
 	line, err := sc.Parse(args)
 	if err != nil {
+		*s.st = sc.Track(*s.st, line)
 		return s.refuse("%v", err)
 	}
 	report := s.deviceOutbox.postpone()

@@ -58,7 +58,7 @@ func postsScheduleLine(line syntax.Parsed) bool {
 	return line.HasText() && line.Command != "schedule" && line.Command != "edit" && nestedSchedule.MatchString(line.Args)
 }
 
-// ParseSchedule parses the arguments of /schedule. now is in the user's time zone.
+// ParseSchedule parses the arguments of /schedule. now is in the user's time zone. Action is valid even with an error.
 func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
 	first, rest, _ := strings.Cut(args, " ")
 	line.Action = ScheduleAction(first)
@@ -100,6 +100,7 @@ func parseScheduleChange(action ScheduleAction, args string, now time.Time) (lin
 
 // parseNewSchedule parses "TIME: TEXT". The text is literal. It must not look like a command, unless it starts on a new line.
 func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error) {
+	line.Action = ScheduleNew
 	separator := timeEnd.FindString(args)
 	when, text, _ := strings.Cut(args, separator)
 	if separator == "" {
@@ -111,7 +112,6 @@ func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error)
 	if separator == ": " && syntax.LooksLikeCommand(text) {
 		return line, errScheduleCommand
 	}
-	line.Action = ScheduleNew
 	line.Text, err = scheduledText(text)
 	return line, err
 }

@@ -14,6 +14,9 @@ func (p *lineClient) Schedule(args string) bool {
 		sc := chat.Scheduler{State: p.State(), Zone: p.location(), Clock: "15:04", Effects: &p.effects, Join: p.joinNotes}
 		sc.ID, sc.IsNew = p.ids.Next(), true
 		line, err := sc.Parse(args)
+		if !p.Script {
+			p.st = sc.Track(p.st, line)
+		}
 		if err == nil {
 			p.runSchedule(sc, args, line)
 			return
@@ -43,7 +46,6 @@ func (p *lineClient) runSchedule(sc chat.Scheduler, args string, line command.Sc
 		}
 	}
 	if !p.Script {
-		p.st = sc.Track(p.st, line)
 		p.addAction(sc.Action(args, line), chat.Job{Run: run, Then: show})
 		return
 	}

@@ -126,37 +126,61 @@ func (s State) ScheduledAfterLeaving(room string) string {
 // justScheduledFor is how long a scheduled message counts as the user's last message in its room.
 const justScheduledFor = time.Hour
 
-// Scheduling is the last /schedule that the user has entered in a room. Its entry may not be stored yet.
+// Scheduling is the last /schedule that the user has entered in a room. It counts even if it was rejected or taken back,
+// because a correction that follows is still not meant for a posted message.
 type Scheduling struct {
-	ID     string // of its note
+	ID     string // of its note; empty once it was taken back
 	At     time.Time
 	Thread uint64
 	After  string // the ID of the user's newest message in that view
 
-	Previous *Scheduling // becomes the last one again if this one is taken back; nil only in the zero value
+	Previous *Scheduling // nil only in the zero value
 }
 
-func (s State) newestOwnInView() Line {
-	return s.Forecast().NewestInView(func(l Line) bool { return l.Mine })
+// newestOwnInView returns the user's newest message in the view. It skips those that the server has posted for a /schedule
+// from before a time, in Unix milliseconds: they were not written last, although they appear last.
+func (s State) newestOwnInView(scheduledSince int64) Line {
+	return s.Forecast().NewestInView(func(l Line) bool {
+		noteTime, wasScheduled := schedule.NoteTimeOf(l.ID)
+		return l.Mine && (!wasScheduled || noteTime >= scheduledSince)
+	})
+}
+
+// earliestNoteTime returns the lowest NoteTime that a /schedule which was entered at a local time can have.
+func (s State) earliestNoteTime(entered time.Time) int64 {
+	const unmeasuredOffset = 5 * time.Second // ClockOffset is zero for a smaller difference.
+	return entered.Add(s.ClockOffset - unmeasuredOffset).UnixMilli()
 }
 
 // NewScheduling describes a /schedule that the user enters now, in the active room or its open thread.
 func (s State) NewScheduling(id string) Scheduling {
 	r := s.Current()
 	previous := r.Scheduling
-	return Scheduling{ID: id, At: s.Now, Thread: r.Thread.Root, After: s.newestOwnInView().ID, Previous: &previous}
+	after := s.newestOwnInView(s.earliestNoteTime(s.Now))
+	return Scheduling{ID: id, At: s.Now, Thread: r.Thread.Root, After: after.ID, Previous: &previous}
 }
 
-// WithoutScheduling returns the state after the user has taken back a room's last /schedule.
+// WithoutScheduling returns the state after the user has taken back a room's last /schedule. If another came directly
+// before it, that can be taken back next.
 func (s State) WithoutScheduling(room string) State {
-	return s.Update(room, func(r *Room) { r.Scheduling = *r.Scheduling.Previous })
+	return s.Update(room, func(r *Room) {
+		last, previous := r.Scheduling, *r.Scheduling.Previous
+		if previous.ID != "" && previous.Thread == last.Thread && previous.After == last.After {
+			r.Scheduling.ID, r.Scheduling.Previous = previous.ID, previous.Previous
+		} else {
+			r.Scheduling.ID = ""
+		}
+	})
 }
 
 // endsInScheduling reports whether the user's last message in the view is that of Room.Scheduling.
 func (s State) endsInScheduling() bool {
 	r := s.Current()
 	last := r.Scheduling
-	return s.Now.Sub(last.At) < justScheduledFor && last.Thread == r.Thread.Root && last.After == s.newestOwnInView().ID
+	if s.Now.Sub(last.At) >= justScheduledFor || last.Thread != r.Thread.Root {
+		return false
+	}
+	return last.After == s.newestOwnInView(s.earliestNoteTime(last.At)).ID
 }
 
 // unfinishedScheduling returns the action of the user's last message if that is a /schedule without an outcome, and
@@ -183,10 +207,11 @@ func (s State) UntransmittedScheduling() *pending.Action {
 // scheduled, the command would change an older, public one. The text names no number, because the newest entry may be that
 // of an earlier message.
 func (s State) ScheduledRefusal(command string) string {
-	r, newest := s.Current(), s.newestOwnInView()
+	r := s.Current()
+	entries := s.scheduledFor(r.Name, r.Thread.Root)
 	isLast := func(entry schedule.Entry) bool { // The entries cover other devices, and a client that has restarted.
 		age := s.Now.Add(s.ClockOffset).Sub(time.UnixMilli(entry.NoteTime))
-		return entry.NoteTime > newest.Time && age < justScheduledFor
+		return age < justScheduledFor && entry.NoteTime > s.newestOwnInView(entry.NoteTime).Time
 	}
 	instead := "use /schedule cancel"
 	if command == "edit" {
@@ -197,8 +222,10 @@ func (s State) ScheduledRefusal(command string) string {
 		return "your last message is still waiting to be scheduled; /delete takes it back"
 	case s.unfinishedScheduling() != nil:
 		return "your last message is being scheduled: once that is confirmed, " + instead
-	case s.endsInScheduling(), slices.ContainsFunc(s.scheduledFor(r.Name, r.Thread.Root), isLast):
+	case slices.ContainsFunc(entries, isLast):
 		return "you last scheduled a message: " + instead + "; to " + command + " another, select it or give its number"
+	case s.endsInScheduling():
+		return "your last line was a /schedule; to " + command + " a posted message, select it or give its number"
 	}
 	return ""
 }

@@ -136,6 +136,21 @@ func TestDeleteExplainsThatSchedulingIsUnconfirmed(t *testing.T) {
 	})
 }
 
+func TestDeleteAfterTakingBackSchedulingChangesNothing(t *testing.T) {
+	inClientBubble(t, func(t *testing.T) {
+		d := newActionDesk(t, fastLink)
+		d.goTo(inHall)
+		d.perform("the agenda")
+		time.Sleep(time.Second)
+		d.link.unplug()
+		time.Sleep(30 * time.Second)
+		for _, step := range []string{"/schedule 2h: x", "/schedule 3h: y", "/delete", "/delete", "<see was not scheduled>", "/delete"} {
+			d.perform(step)
+		}
+		d.perform("<see your last line was a /schedule>")
+	})
+}
+
 func (d *actionDesk) perform(step string) {
 	switch name, argument, _ := strings.Cut(strings.TrimSuffix(step, ">"), " "); name {
 	case "<quit":

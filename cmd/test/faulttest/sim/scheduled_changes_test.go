@@ -303,6 +303,19 @@ func TestEditAfterSchedulingChangesNoPostedMessage(t *testing.T) {
 		bob.run("a typo")
 		bob.run("/edit no typo")
 		w.await("both edits", func() bool { return len(w.stored("tea", "the new agenda"))+len(w.stored("tea", "no typo")) >= 2 })
+
+		expectRefusal(bob, "/schedule tomorow 9am: mistyped", "cannot read")
+		expectRefusal(bob, "/edit corrected", "your last line was a /schedule")
+
+		bob.schedule("20s: posted first")
+		bob.schedule("40s: posted second")
+		w.pass(30 * time.Second)
+		w.expectStored("tea", "posted first", 1)
+		expectRefusal(bob, "/edit posted last", "use /schedule edit")
+		w.pass(20 * time.Second)
+		bob.run("/edit posted last") // The user's last message is posted now.
+		w.await("the edit", func() bool { return len(w.stored("tea", "posted last")) > 0 })
+		w.expectStored("tea", "posted first", 1)
 	})
 }
 
