@@ -2,22 +2,22 @@
 /** @import {Entry, MessageRef, Reply} from '../protocol.js' */
 import {attachedElsewhere, attachedIn, postWithFiles, showAttachments} from './attachments.js'
 import {
-	carriesText, changeIn, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn,
-	placeIn, schedulesMessage,
+	carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn, placeIn,
+	schedulesMessage,
 } from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
 import {asRetry, clearDraft, context, saveDraft, setContext, startsWithPaste} from './drafts.js'
 import {keepTabs, onExactWord} from './early_tabs.js'
-import {entryOf} from './entries.js'
+import {changeOf, changesLastMessage, entryOf} from './entries.js'
 import {offerCorrection, recallEntry} from './failed_entries.js'
 import {isConverting, isInCodeBlock} from './formatting.js'
 import {describe, describedLine, handleIntentKey, hasRows, sight} from './intent.js'
 import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
 import {answer, discard, failEntries, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
-import {changeEntry, changeOfLast, findOwn, isSameMessage, lastOwnMessage, scheduledRefusal} from './own_messages.js'
+import {changeEntry, changeOfLast, findOwn, followsScheduling, isSameMessage, lastOwnMessage, noteSubmitted} from './own_messages.js'
 import {closePanel, openPanel} from './panels.js'
 import {showPosted} from './posted.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
@@ -44,13 +44,23 @@ export function entryFor(text) {
 	/** @type {Entry} */
 	const entry = {...newEntry(state, text), ...targetOf(), reply, tabs, ...asRetry(text)}
 	if (!isCommand(text)) entry.target = reply?.id
-	const line = tabs.length ? '' : describedLine(text)
-	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight(), line})
+	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight()})
+	if (changesLastMessage(entry) && followsScheduling(lastSubmitted)) entry.failure = refusalAfterScheduling(entry)
+	else if (entry.command) entry.line = tabs.length ? '' : describedLine(text)
 	if (mayMeanLastMessage(text)) entry.lastOwn = lastOwnMessage()
 	if (state.failure && !placeIn(text)) entry.failure = notOpened
 	if (!state.inThread || !state.thread) return entry
 	const root = draftRoot?.seq === state.thread.seq ? draftRoot : withTime(state.thread)
 	return {...entry, reply: root, also: alsoInRoom.checked}
+}
+
+/**
+ * A refused /edit or /delete is listed as not sent. In the input, a later Enter could apply it to a posted message.
+ * @param {Entry} change
+ */
+function refusalAfterScheduling(change) {
+	const command = changeOf(change)?.text ? 'edit' : 'cancel'
+	return `Not sent: it follows a /schedule. For a scheduled message, use /schedule ${command}; for a posted one, its buttons.`
 }
 
 /** keepOpenEdit lists a changed edit as not sent, before a reply or another edit replaces it. */
@@ -81,27 +91,12 @@ function noteDraftRoot() {
 	else if (draftRoot?.seq !== state.thread.seq) draftRoot = withTime(state.thread)
 }
 
-/**
- * refuseChange removes a refused /edit or /delete from the input, where a later Enter would apply it to a posted message.
- * The text of an edit is listed as not sent.
- * @param {Entry} entry
- * @param {string} reason
- */
-function refuseChange(entry, reason) {
-	if (changeIn(entry.text)?.text) post({...entry, line: '', failure: 'Not sent: ' + reason})
-	else showNotice('Nothing was deleted: ' + reason)
-	clearDraft()
-	describe()
-}
-
 function submit() {
 	const isPasted = startsWithPaste() && !context.edit
 	const text = isPasted ? escapePaste(input.value.trimEnd()) : input.value.trimEnd()
 	const entry = entryFor(text)
 	const files = entry.command ? [] : attachedIn()
 	if (!text && !files.length && !entry.question) return
-	const refusal = scheduledRefusal(entry, lastSubmitted)
-	if (refusal) return refuseChange(entry, refusal)
 	if (!context.edit && attachedIn().length && carriesText(text)) {
 		return showNotice('Not sent: a command cannot send files. Remove them, and attach them where they should go.')
 	}
@@ -130,6 +125,7 @@ function submit() {
 	describe()
 	if (!entry.command || carriesText(text)) alsoInRoom.checked = false
 	if (!entry.command || schedulesMessage(text)) lastSubmitted = entry.id
+	noteSubmitted(entry)
 	showPosted(entry)
 }
 
@@ -199,10 +195,13 @@ function replyInThread(user) {
 	focusInput()
 }
 
+const notEditedAfterScheduling = 'Edit a scheduled message in Send later, and a posted one with its buttons.'
+
 /** editLast edits the user's last message. If that has failed, it returns to the input instead. */
 export function editLast() {
 	const submitted = entryOf(lastSubmitted)
 	if (submitted?.failure && submitted.room === state.room && !submitted.files) return recallEntry(lastSubmitted)
+	if (followsScheduling(lastSubmitted)) return showNotice(notEditedAfterScheduling)
 	const last = lastOwnMessage()
 	const showsNewest = state.inThread || !state.page.newer
 	if (last && (showsNewest || !last.seq)) startEdit(last)

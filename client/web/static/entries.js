@@ -36,6 +36,9 @@ export function pendingEntries() {
 /** @param {Entry} entry may be an edit or a deletion; see changeIn */
 export const changeOf = entry => entry.command ? changeIn(entry.line || entry.text) : undefined
 
+/** @param {Entry} entry may be an edit or a deletion that names no message */
+export const changesLastMessage = entry => changeOf(entry)?.seq === 0 && !entry.target
+
 /**
  * @param {Entry} message
  * @param {Entry} edit

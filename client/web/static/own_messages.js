@@ -6,7 +6,8 @@ import {startsWithPaste} from './drafts.js'
 import {changeOf, entries, entryOf, hasFailed, pendingEntries} from './entries.js'
 import {sight} from './intent.js'
 import {newEntry} from './outbox.js'
-import {state} from './state.js'
+import {placeOf, state} from './state.js'
+import {load, trySave} from './storage.js'
 import {isUntransmitted} from './take_back.js'
 
 /** @typedef {MessageRef & {text: string, tabs?: string[], isInView: boolean}} OwnMessage */
@@ -63,21 +64,9 @@ export function lastOwnMessage() {
 	return last && {seq: last.seq, id: last.id}
 }
 
-/** @type {Map<string, Entry>} the /schedule commands that have failed in this page, even if they were discarded since */
-const failedScheduling = new Map()
-
-/**
- * @param {Entry} entry
- * @param {string} failure is empty for a success
- */
-export function noteOutcome(entry, failure) {
-	if (failure && schedulesMessage(entry.text)) failedScheduling.set(entry.id, {...entry, failure: 'rejected'})
-	else failedScheduling.delete(entry.id)
-}
-
 /** @param {string} lastID is the only failed entry that the result may have besides the waiting ones */
 function unsentEntries(lastID) {
-	const last = entryOf(lastID) ?? failedScheduling.get(lastID)
+	const last = entryOf(lastID)
 	const failed = last && hasFailed(last) && last.room === state.room ? [last] : []
 	return [...waitingEntries(), ...failed].sort((a, b) => a.at - b.at)
 }
@@ -105,18 +94,30 @@ function unsentScheduling(lastID) {
 	return last?.command && schedulesMessage(last.text) ? last : undefined
 }
 
+/** See justScheduledFor in state/scheduled.go. */
+const justScheduledFor = 3600_000
+
+const schedulingKey = () => `scheduling.${state.page.user}.${placeOf()}`
+
+/** @param {Entry} entry was just submitted. A /schedule is remembered for all tabs, until a message follows it. */
+export function noteSubmitted({command, text, at, seen}) {
+	if (command && schedulesMessage(text)) trySave(schedulingKey(), JSON.stringify({at, seen, after: lastOwnMessage()}))
+	else if (!command || postsHere(text)) trySave(schedulingKey(), '')
+}
+
 /**
- * scheduledRefusal returns why an /edit or /delete may not follow an unsent /schedule, or "". If that is cancelled or
- * rejected, the server would apply the line to a posted message.
- * @param {Entry} entry
+ * followsScheduling reports whether the user last wrote a /schedule here, whatever became of it. Up, /edit and /delete must
+ * not choose a posted message then.
  * @param {string} lastID see lastUnsent
  */
-export function scheduledRefusal({text, command, target}, lastID) {
-	const change = command && !target ? changeIn(text) : undefined
-	const scheduling = change && !change.seq && unsentScheduling(lastID)
-	if (!scheduling) return ''
-	if (hasFailed(scheduling)) return 'your last message was not scheduled. To change an earlier one, use its buttons.'
-	return `it followed a /schedule. Once that is confirmed, use /schedule ${change.text ? 'edit' : 'cancel'}.`
+export function followsScheduling(lastID) {
+	if (unsentScheduling(lastID)) return true
+	/** @type {{at: number, seen: number, after?: MessageRef} | null} */
+	const noted = JSON.parse(load(schedulingKey()) || 'null')
+	if (!noted || Date.now() - noted.at > justScheduledFor) return false
+	const last = lastOwnMessage() // It may be from another device, or be the scheduled message.
+	const hasPostedSince = !!last && last.seq > noted.seen && !(noted.after && isSameMessage(last, noted.after))
+	return !hasPostedSince
 }
 
 /**
@@ -137,7 +138,7 @@ export function changeOfLast(line, tabs, lastID) {
 	const unsent = lastUnsent(lastID)
 	const lastEntry = waitingEntries().findLast(entry => !entry.command || postsHere(entry.text) || isSchedule(entry.text))
 	const mayMeanScheduled = lastEntry ? lastEntry.command && isSchedule(lastEntry.text) : !!state.page.scheduled // Only the server can tell.
-	if (mayMeanScheduled) return undefined
+	if (mayMeanScheduled || followsScheduling(lastID)) return undefined
 	if (text && (unsent?.command || unsent?.file)) return undefined
 	const stored = lastOwnMessage()
 	const wouldWait = pending.length > 0 || !state.online

@@ -11,6 +11,7 @@ import {describe} from './intent.js'
 import {reveal} from './navigation.js'
 import {showNotice} from './notices.js'
 import {newEntry, post} from './outbox.js'
+import {noteSubmitted} from './own_messages.js'
 import {closePanel} from './panels.js'
 import {goToEnd} from './scroll.js'
 import {isPlaceholder, state, targetOf} from './state.js'
@@ -97,14 +98,16 @@ function scheduleDraft(button) {
 	const when = form ? fieldsOf(form).map(field => field.value).join(' ') : button.dataset.text
 	const line = `/schedule ${when}:\n${draftText().trimEnd()}` // After a line break, no text counts as a command.
 	const choices = button.closest('#schedule-draft')
+	const entry = {...entryFor(line), line, tabs: []}
 	let failure = obstacle()
 	try {
-		if (!failure) post({...entryFor(line), line, tabs: []})
+		if (!failure) post(entry)
 	} catch {
 		failure = 'The browser has no space to keep the message.'
 	}
 	hideFailure()
 	if (failure) return showFailure(choices instanceof HTMLElement ? choices : button, failure)
+	noteSubmitted(entry)
 	alsoInRoom.checked = false
 	clearDraft()
 	describe()

@@ -2,9 +2,10 @@
 // have never left the browser instead. The server does the same for those that wait there; see state/take_back.go.
 /** @import {Entry} from '../protocol.js' */
 import {attachedTo, discardAttachments} from './attachments.js'
-import {laneOf} from './commands.js'
+import {isSchedule, laneOf} from './commands.js'
 import {captions, changeOf, entries, entryOf, own, rewrite, transmitted, withEdit} from './entries.js'
 import {meansLastMessage} from './entry_order.js'
+import {showConfirmation} from './notices.js'
 import {otherTabTimeout} from './other_tabs.js'
 import {discard, failEntries, post} from './outbox.js'
 import {pageID} from './state.js'
@@ -40,6 +41,7 @@ function takeBack(change) {
 		captions.delete(message.id)
 		discardAttachments(attachedTo(message.id))
 		discard(message.id)
+		if (isSchedule(message.text)) showConfirmation('The message was discarded, and was not scheduled.')
 	}
 	// The storage has no transactions, so another tab may be sending the message right now. It then gets this event.
 	trySave('taken', JSON.stringify(change))

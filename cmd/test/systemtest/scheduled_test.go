@@ -278,10 +278,11 @@ func TestLongWebScheduledMessageIsMarkedAndCancelled(t *testing.T) {
 	ada.say("/schedule 1s: posted and cleaned up")
 	ada.see("#rows .text", "posted and cleaned up")
 	ada.say("/schedule 2h: the contract")
-	ada.await("!$('.unsent') && !!$('#scheduled').textContent") // The confirmation would replace the refusal.
+	ada.await("!$('.unsent') && !!$('#scheduled').textContent")
 	ada.say("/delete")
-	ada.see("#notice", "use /schedule cancel")
-	ada.eval("$('#input').value = ''; $('#input').dispatchEvent(new Event('input'))")
+	ada.see(".failed", "use /schedule cancel")
+	ada.press("ArrowUp", 0)
+	ada.see("#notice", "in Send later")
 
 	ada.click("nav [data-do=notes]", "")
 	ada.see(".scheduled-mark", "to #general")
@@ -327,6 +328,26 @@ func TestLongWebDeleteTakesBackWaitingScheduling(t *testing.T) {
 	p.see("#rows .text", "the agenda")
 }
 
+func TestLongWebDeleteAfterTakingBackSchedulingChangesNothing(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	p := d.p
+	d.startIn(0)
+	p.performAll("the agenda|<Enter>")
+	p.seeStored("the agenda")
+	d.link.unplug()
+	p.see("#status", "Offline")
+	p.performAll("/schedule 2h: regret|<Enter>|/delete|<Enter>")
+	p.see("#notice", "was not scheduled")
+	p.performAll("/delete|<Enter>")
+	p.see(".failed", "it follows a /schedule")
+	d.link.repair()
+	p.performAll("a typo|<Enter>|/edit no typo|<Enter>")
+	p.see("#rows .text", "no typo")
+	p.see("#rows .text", "the agenda")
+}
+
 func TestLongWebEditAfterRejectedSchedulingChangesNothing(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
@@ -345,10 +366,13 @@ func TestLongWebEditAfterRejectedSchedulingChangesNothing(t *testing.T) {
 	p.see(".failed", "tomorow")
 	p.click(".failed [data-do=discard]", "")
 	p.performAll("<Backspace>|/delete|<Enter>")
-	p.see("#notice", "was not scheduled")
+	p.see(".failed", "use /schedule cancel")
+	p.await("$('#completions').hidden") // The list would cover the refusal.
+	p.reload()
+	p.see("#rows .text", "the agenda")
 	p.click(".failed [data-do=recall]", "")
 	p.performAll("<Enter>")
-	p.see(".failed", "was not scheduled")
+	p.see(".failed", "use /schedule edit")
 	p.settle()
 	p.see("#rows .text", "the agenda")
 }
