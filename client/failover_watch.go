@@ -44,7 +44,8 @@ func (r *room) reportJoinAttempt() {
 	r.reportShard()
 }
 
-// reportJoined repeats the report if the router has disagreed with it, because its table may have caught up by now.
+// reportJoined repeats the report if the router has disagreed with it. Gossip may not have told the router of a new shard
+// then, and an older router drops the report of a shard that it does not know.
 func (r *room) reportJoined() {
 	if r.watch.routerDisagrees {
 		r.watch.routerDisagrees = false

@@ -11,7 +11,7 @@ type locating struct {
 	hint      string    // shard address to try before asking a router, if any
 	retryAt   time.Time // earliest start of the next attempt
 	failures  int       // failed attempts since the room was last joined; determines the backoff
-	redirects int       // redirects since a router was last asked
+	redirects int       // consecutive redirects; see maxRedirects
 	askedAt   time.Time // when the current locate or join was sent
 }
 

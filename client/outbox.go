@@ -13,7 +13,7 @@ import (
 // px client resends its messages itself, whereas the Relay does that for others, such as webhooks.
 type outbox struct {
 	records      []*outgoing // unacknowledged records, oldest first, which is the sending order
-	inFlight     int         // number of leading records that need no sending now; a rejection or a join resets it
+	inFlight     int         // number of leading records that were passed to sendRecord since the last rejection or join
 	waitingSince time.Time   // when the oldest record began waiting for the current shard; zero if empty
 	pausedUntil  time.Time   // sending is paused until then after a temporary rejection
 	heldReported bool        // a Held event with an error has been emitted
@@ -147,7 +147,7 @@ func (r *room) sendRecord(o *outgoing) {
 	r.shard.sendFor(o.command(o.sentBefore), who, "")
 	if !o.sentBefore {
 		o.sentBefore = true
-		o.Seen = r.position.last.Seq // If this copy is stored, it follows that record. A resend names it.
+		o.Seen = r.position.last.Seq // A resend carries Seen, so that the shard searches only later records for this copy.
 	}
 }
 

@@ -13,11 +13,11 @@ import (
 // locatedRoom is a room that a connection has located. The connection is notified when the room's node is gone.
 type locatedRoom struct {
 	boot       string // boot ID of the node that serves the room
-	connected  bool   // the client has reported a shard for the room, which it does when it joins
+	reported   bool   // the client has reported the room's shard, as after a move, so it has not only looked the room up
 	lastLocate uint64 // conn.locateCount at the last locate for this room
 
 	// unknownAddr is the address that the client reported, for as long as gossip lists no node there. A client can
-	// follow a handover before this router hears of the new shard.
+	// follow a handover before this router hears of the new shard. Meanwhile boot is that of the table's shard.
 	unknownAddr string
 }
 
@@ -96,7 +96,7 @@ func (c *conn) recordLocatedRoom(room, boot, reportedAddr string) {
 	if !known && len(c.located) >= maxLocated && !c.isRelay {
 		delete(c.located, c.roomToEvict())
 	}
-	watch.connected = reportedAddr != "" || before.connected
+	watch.reported = reportedAddr != "" || before.reported
 	watch.lastLocate = c.locateCount
 	c.located[room] = watch
 	c.router.newlyLocated.Store(true)
@@ -113,10 +113,10 @@ func (c *conn) roomToEvict() (room string) {
 	return room
 }
 
-// isEvictedBefore prefers a room for which the client has reported no connection, and then the least recently located.
+// isEvictedBefore prefers a room for which the client has reported no shard, and then the least recently located.
 func (l *locatedRoom) isEvictedBefore(other locatedRoom) bool {
-	if l.connected != other.connected {
-		return !l.connected
+	if l.reported != other.reported {
+		return !l.reported
 	}
 	return l.lastLocate < other.lastLocate
 }

@@ -33,7 +33,7 @@ func (p *partition) append(ctx context.Context, epoch uint64, records []roomlog.
 	}
 	hasLostRoom := errors.Is(err, roomlog.ErrNoRoom) // Records are appended only to rooms that were in the log.
 	if hasLostTail || hasLostRoom {
-		p.reacquire(epoch, err)
+		p.reloadAfterLoss(epoch, err)
 	}
 	return err
 }
@@ -62,18 +62,18 @@ func (p *partition) confirmOwnership(ctx context.Context) error {
 	case errors.Is(err, roomlog.ErrFenced):
 		s.manager.Recheck(p.id)
 	case errors.Is(err, roomlog.ErrLostTail):
-		p.reacquire(epoch, err)
+		p.reloadAfterLoss(epoch, err)
 	}
 	return err
 }
 
-// reacquire acquires the partition again after the log has lost its newest records, because the state in memory may
-// no longer match storage. All sessions are redirected. When they rejoin, the rooms are reloaded under the next epoch
+// reloadAfterLoss acquires the partition again after the log has lost its newest records, because the state in memory
+// may no longer match storage. All sessions are redirected. When they rejoin, the rooms are reloaded under the next epoch
 // and clients are told what was lost.
 //
 // It returns without waiting. A move in progress may be waiting for the caller, and the ownership manager runs only
 // one operation per partition at a time.
-func (p *partition) reacquire(epoch uint64, lost error) {
+func (p *partition) reloadAfterLoss(epoch uint64, lost error) {
 	if p.appends.reacquiring.Swap(true) {
 		return
 	}
@@ -83,7 +83,7 @@ func (p *partition) reacquire(epoch uint64, lost error) {
 	s.wg.Go(func() {
 		_, err := s.manager.Reacquire(s.ctx, p.id, epoch)
 		if err != nil {
-			p.appends.reacquiring.Store(false) // The next append that detects the loss calls reacquire again.
+			p.appends.reacquiring.Store(false) // The next append that detects the loss tries again.
 		}
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) {
 			s.logger.Warn("cannot reacquire a partition to reload its rooms after storage lost records", "partition", p.id, "err", err)

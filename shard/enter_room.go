@@ -20,7 +20,7 @@ const commandTimeout = time.Second
 // enterRoom gives a command access to a room, without joining it. It finds the room's partition, loads the room, and
 // checks the actor's login and permission. Every command that reads or changes a room uses it, except that messages to an
 // open room use lockOpenRoom. It starts over if the partition moves in the meantime, or if the room first had to store a
-// record about the actor; see dueRecordQueuer. Its errors can be sent to the client.
+// record about the actor; see prerequisite. Its errors can be sent to the client.
 //
 // p.mu is held on return exactly if r is not nil. r is nil after an error, and for room.ActHistory and room.ActCreate,
 // which only look the room up in the log. These actions therefore work even while the room is moving or its newest
@@ -67,7 +67,8 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 		if !a.Router {
 			refusal = s.server.inEffect(&found.facts).Allowed(&a.Person, action)
 		}
-		queuePrerequisite := a.dueRecordQueuer(&found.facts, action, refusal == nil)
+		// The refusal is not final if the room must first store a record, such as the membership of an invited user.
+		queuePrerequisite := a.prerequisite(&found.facts, action, refusal == nil)
 		if refusal == nil && queuePrerequisite == nil {
 			return p, found.open, found.head, nil // The caller releases p.mu.
 		}
@@ -81,7 +82,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 				return nil, nil, roomHead{}, err
 			}
 		case !hasReloadedAccounts && a.mayHaveJustAccepted(name, action):
-			// The user may have accepted an invitation just now, which a router follows with this request.
+			// A router reads the room right after a user has accepted an invitation, which this shard may not know yet.
 			s.server.refreshAccounts(s.ctx)
 			hasReloadedAccounts = true
 		default:
@@ -149,10 +150,10 @@ func (s *session) prepareRetry(p *partition, name string, action room.Action, er
 // recordQueuer queues a record that a room stores by itself, and passes the outcome to answer.
 type recordQueuer func(r *openRoom, answer func(error))
 
-// dueRecordQueuer returns the function that queues what a room must store before it decides on the actor's action, or
+// prerequisite returns the function that queues what a room must store before it decides on the actor's action, or
 // nil. That is the membership of a user who has accepted an invitation, or a notice that tells a private room's members
 // that the user's account was recovered.
-func (a *actor) dueRecordQueuer(facts *room.Facts, action room.Action, isAllowed bool) recordQueuer {
+func (a *actor) prerequisite(facts *room.Facts, action room.Action, isAllowed bool) recordQueuer {
 	if admission, due := a.dueAdmission(facts); due {
 		return func(r *openRoom, answer func(error)) { r.Admit(admission, answer) }
 	}

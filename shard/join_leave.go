@@ -15,33 +15,32 @@ func (req request) join(c comms.JoinRoom) {
 	if _, confined := req.actor.BotOwner(); confined && comms.IsPersonal(c.Room) {
 		c.After = nil // The earlier records name the bot's former private rooms.
 	}
-	search := resumeSearch{session: req.session, command: c}
+	var searched *openRoom // the state of the room for which fromLog was found
+	var fromLog resumePoint
 	for {
 		p, r, _, err := req.actor.enterRoom(c.Room, room.ActJoin) // returns with p.mu held
 		if err != nil {
 			req.reject(err, c.Room)
 			return
 		}
-		step, from := search.nextStep(r)
-		if step == resumeNow {
+		from, isKnown := r.resumePointInMemory(c.After)
+		if !isKnown && r == searched {
+			from, isKnown = fromLog, true
+		}
+		if isKnown {
 			req.joinLocked(p, r, c, from)
 			p.mu.Unlock()
 			return
 		}
-		first := r.First()
 		p.mu.Unlock()
-		switch step {
-		case confirmOwner:
-			err = search.confirmOwner(p)
-		case searchLog:
-			err = search.searchLog(r, first)
-		case rejectPosition:
-			err = errAfterTooHigh
-		}
+
+		req.session.out.Flush() // Earlier responses must not wait for storage.
+		fromLog, err = r.findResumePoint(req.session.ctx, *c.After)
 		if err != nil {
 			req.reject(err, c.Room)
 			return
 		}
+		searched = r
 	}
 }
 

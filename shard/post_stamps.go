@@ -6,10 +6,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// enableStamps sends comms.StampPosts before the shard's first message on a server with bots. After a restore, that
+// prepareBotAPI sends comms.StampPosts before the shard's first message on a server with bots. After a restore, that
 // message could otherwise get the post ID of a lost one. The shard tries only once, so that the chat does not depend on
 // the accounts' shard, which may be down or older. Gateways repeat the command when a bot logs in.
-func (s *session) enableStamps() {
+func (s *session) prepareBotAPI() {
 	server, opts := s.server, &s.server.opts
 	if server.triedStamps.Load() || !opts.Accounts.HasBots() || opts.ChangeAccount == nil {
 		return

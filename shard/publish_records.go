@@ -43,17 +43,21 @@ func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) 
 		}
 		start = end
 	}
-	// If another shard has taken the partition, the append may fail with errors other than ErrFenced, for example if
-	// this process was suspended and lost its storage connection. Any failure in an ended partition is therefore
-	// reported as fenced, unless this shard ended the partition itself in order to reacquire it after data loss.
-	hasFailed := err != nil && stored == nil
-	wasTaken := p.ended && !p.appends.reacquiring.Load()
-	if errors.Is(err, roomlog.ErrFenced) || (hasFailed && wasTaken) {
-		p.reportFenced(p.epoch, start)
+	if isRejected := err != nil && stored == nil; isRejected && p.wasTakenOver(err) {
+		p.reportFenced(p.epoch, len(p.commits.records))
 	}
 	clear(p.commits.parts)
 	clear(p.commits.records)
 	return rings
+}
+
+// wasTakenOver reports whether an append has failed with err because another shard has taken the partition. The caller
+// holds mu.
+func (p *partition) wasTakenOver(err error) bool {
+	// Storage does not always say so: a process that was suspended may just have lost its connection. But then the partition
+	// has ended, and this shard has not ended it itself, as it does in reloadAfterLoss.
+	hasEndedInvoluntarily := p.ended && !p.appends.reacquiring.Load()
+	return errors.Is(err, roomlog.ErrFenced) || hasEndedInvoluntarily
 }
 
 // applyEffects executes and clears the effects that a room method has added to p.effects. The caller holds mu.
@@ -81,16 +85,18 @@ func (p *partition) applyEffects(r *openRoom) {
 		case room.Listed:
 			p.server.roomsChanged(p.id)
 		case room.Replaced:
-			r.removeWithError(actorOf(effect.To), comms.Error{Code: comms.CodeReplaced, Message: "you have joined the room on another connection, which replaces this one"})
+			const message = "you have joined the room on another connection, which replaces this one"
+			r.removeWithError(actorOf(effect.To), comms.Error{Code: comms.CodeReplaced, Message: message})
 		case room.MemberAdded:
 			p.inviteMember(effect.Record)
 		case room.Orphaned:
 			p.server.deleteUnpostedFile(effect.Record)
 		case room.Evicted:
 			r.evict(actorOf(effect.To))
+		case room.Counted: // It has only Bytes, which any effect may have.
 		}
 		if effect.Bytes != 0 {
-			// Reduce the count of uncommitted bytes last. That may wake the session, which expects the response to be
+			// Update the count of uncommitted bytes last. That may wake the session, which expects the response to be
 			// queued already.
 			actorOf(effect.To).session.uncommitted.add(effect.Bytes)
 		}

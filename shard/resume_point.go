@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"context"
 	"time"
 
 	"positivity-exchange/comms"
@@ -29,89 +30,76 @@ type resumePoint struct {
 	historyLost bool   // the session saw records that were lost, or its last record has expired
 }
 
-// resumeStep is what a join does next to find its resumePoint.
-type resumeStep int
-
-const (
-	resumeNow      resumeStep = iota // The point is known.
-	confirmOwner                     // The client seems to have more than this shard, which may have been replaced.
-	searchLog                        // The room's memory does not suffice.
-	rejectPosition                   // The client names a sequence that does not exist, and no epoch to go by.
-)
-
-// resumeSearch holds what one join has learned from storage.
-type resumeSearch struct {
-	session *session
-	command comms.JoinRoom
-
-	// Each result is valid only for the value that it was obtained for. A move or a reload replaces those values.
-	confirmed *partition // this shard has confirmed that it owns the partition
-	searched  *openRoom  // found is the result of searching the room's log
-	found     resumePoint
+// resumePointInMemory returns where a client continues whose last record is seen. isKnown is false if that requires
+// findResumePoint. The caller holds the partition's mu.
+func (r *openRoom) resumePointInMemory(seen *comms.Position) (from resumePoint, isKnown bool) {
+	switch {
+	case seen == nil: // The client wants only new records.
+		return resumePoint{}, true
+	case seen.Seq > r.Head().Seq:
+		return resumePoint{}, false
+	case seen.Seq < r.First(): // Its record has expired. Even if it has missed none, nothing remains to prove that.
+		return resumePoint{after: r.First() - 1, historyLost: true}, true
+	}
+	after, isKnown := r.ResumeAfter(seen)
+	return resumePoint{after: after}, isKnown
 }
 
-// nextStep decides how the join continues. The point is valid with resumeNow. The caller holds the partition's mu.
-//
-// A loss of records takes the most steps: searchLog finds it, confirmOwner follows, and searchLog runs again.
-func (s *resumeSearch) nextStep(r *openRoom) (resumeStep, resumePoint) {
-	seen := s.command.After
-	if seen == nil {
-		return resumeNow, resumePoint{}
+// findResumePoint finds the resume point in storage. The result is valid only if r is still open afterwards. Errors can be
+// sent to the client. The caller must not hold the partition's mu.
+func (r *openRoom) findResumePoint(ctx context.Context, seen comms.Position) (resumePoint, error) {
+	if first, head, _ := r.bounds(); seen.Seq <= head {
+		from, err := r.compareWithLog(ctx, seen, first)
+		if err != nil || !from.historyLost { // Normally the log has the client's record.
+			return from, err
+		}
 	}
-	isAhead := seen.Seq > r.Head().Seq
-	hasUnknownRecords := isAhead || s.found.historyLost // s.found is zero until searchLog has run.
-	if hasUnknownRecords && s.confirmed != r.partition {
-		return confirmOwner, resumePoint{}
+
+	// The client has a record that this shard cannot find. Another shard may have taken over and stored it, or a replica may
+	// be behind. Only a search that follows a confirmation of ownership proves that the record is lost.
+	err := r.partition.confirmOwnership(ctx)
+	first, head, isOpen := r.bounds()
+	switch {
+	case !isOpen:
+		return resumePoint{}, nil // The caller enters the room again, which redirects the client if the room has moved.
+	case err != nil:
+		return resumePoint{}, errUnconfirmed
+	case seen.Epoch != 0:
+		return r.compareWithLog(ctx, seen, first)
+	case seen.Seq > head: // Without an epoch, there is nothing to compare.
+		return resumePoint{}, errAfterTooHigh
+	default:
+		return resumePoint{after: seen.Seq}, nil
 	}
-	if isAhead && seen.Epoch == 0 {
-		return rejectPosition, resumePoint{}
-	}
-	if hasExpired := seen.Seq < r.First(); hasExpired { // Nothing remains to compare the client's record with.
-		return resumeNow, resumePoint{after: r.First() - 1, historyLost: true}
-	}
-	if after, isInMemory := r.ResumeAfter(seen); isInMemory {
-		return resumeNow, resumePoint{after: after}
-	}
-	if s.searched == r {
-		return resumeNow, s.found
-	}
-	return searchLog, resumePoint{}
 }
 
-// confirmOwner rules out that the shard has been replaced, or that its reads are outdated, before it tells a client that
-// records were lost. The caller must not hold p.mu.
-func (s *resumeSearch) confirmOwner(p *partition) error {
-	s.session.out.Flush()
-	err := p.confirmOwnership(s.session.ctx)
-	if err != nil && !p.hasEnded() { // If the partition has ended, entering the room again redirects the client.
-		return errUnconfirmed
-	}
-	s.confirmed = p
-	s.searched, s.found = nil, resumePoint{} // An earlier search may have read outdated records.
-	return nil
+// bounds returns the sequences of the room's oldest and newest records, and whether r is still the room's open state. The
+// caller must not hold the partition's mu.
+func (r *openRoom) bounds() (first, head uint64, isOpen bool) {
+	p := r.partition
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return r.First(), r.Head().Seq, p.rooms[r.Name()] == r
 }
 
-// searchLog compares the client's position with the log. first is the sequence of the room's oldest record, or 0. The caller
-// must not hold the partition's mu.
-func (s *resumeSearch) searchLog(r *openRoom, first uint64) error {
-	s.session.out.Flush()
-	name, seen := s.command.Room, *s.command.After
+// compareWithLog looks for the client's last record in the log. If the log has none with that sequence and epoch, it searches
+// back to first for the last record that both have.
+func (r *openRoom) compareWithLog(ctx context.Context, seen comms.Position, first uint64) (resumePoint, error) {
 	epochAt := func(seq uint64) (uint64, error) {
-		record, err := r.partition.readRecord(s.session.ctx, name, seq)
+		record, err := r.partition.readRecord(ctx, r.Name(), seq)
 		if record == nil {
 			return 0, err
 		}
 		return record.Epoch, nil
 	}
-	found := resumePoint{after: seen.Seq}
+	from := resumePoint{after: seen.Seq}
 	epoch, err := epochAt(seen.Seq)
 	if err == nil && epoch != seen.Epoch {
-		found.historyLost = true
-		found.after, err = clocks.LastShared(seen, first, time.Now(), epochAt)
+		from.historyLost = true
+		from.after, err = clocks.LastShared(seen, first, time.Now(), epochAt)
 	}
 	if err != nil {
-		return storageError(err, name)
+		return resumePoint{}, storageError(err, r.Name())
 	}
-	s.searched, s.found = r, found
-	return nil
+	return from, nil
 }

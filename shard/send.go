@@ -37,7 +37,7 @@ func (a *actor) submit(rec roomlog.Record, attempt room.Attempt) {
 	if !attempt.Again {
 		a.dedup = nil // The client has finished resending, so the results of earlier searches of the log can be freed.
 	}
-	a.session.enableStamps() // one-time setup on a server with bots; otherwise it returns at once
+	a.session.prepareBotAPI() // It may block once, on a server with bots; see post_stamps.go.
 	for {
 		p, r := a.lockRoomOrReject(&rec, attempt)
 		if r == nil {
@@ -53,7 +53,7 @@ func (a *actor) submit(rec roomlog.Record, attempt room.Attempt) {
 			return
 		case copyAbsent:
 			attempt.Seen = search.upTo
-		case copyUnknown: // The next round finds the room's new owner.
+		case copyUnknown: // The room has moved during the search. The next round redirects the client.
 		}
 	}
 }
@@ -90,24 +90,29 @@ func (a *actor) lockOpenRoom(rec *roomlog.Record, attempt room.Attempt) (*partit
 	if r == nil {
 		return nil, nil
 	}
-	if p.paused != nil || !p.mayQueueUnconfirmed(a, r, rec, attempt) {
+	if p.paused != nil || !p.maySkipOwnerRead(a, r, rec, attempt) {
 		p.mu.Unlock()
 		return nil, nil
 	}
 	return p, r
 }
 
-// mayQueueUnconfirmed reports whether a record can be passed to its room without reading the partition's owner record
+// maySkipOwnerRead reports whether a record can be passed to its room without reading the partition's owner record
 // first. The caller holds p.mu.
-func (p *partition) mayQueueUnconfirmed(a *actor, r *openRoom, rec *roomlog.Record, attempt room.Attempt) bool {
+func (p *partition) maySkipOwnerRead(a *actor, r *openRoom, rec *roomlog.Record, attempt room.Attempt) bool {
 	manager := p.server.manager
 	if manager.Fresh(p.id, p.epoch) { // This is the normal case: punctual heartbeats prove that no shard has taken over.
 		return true
 	}
+	if !manager.Holds(p.id, p.epoch) { // The shard knows that it has lost the partition.
+		return false
+	}
+	if canReachStorage := !manager.Self().Cut; !canReachStorage { // The message would wait here; enterRoom redirects it.
+		return false
+	}
 	// After a late heartbeat, another shard may own the room, so a rejection could rest on outdated settings. Accepting a
 	// message is still safe, because its append fails if the owner has changed.
-	canReachStorage := !manager.Self().Cut
-	return r.WouldAccept(&a.Person, rec, attempt) && manager.Holds(p.id, p.epoch) && canReachStorage
+	return r.WouldAccept(&a.Person, rec, attempt)
 }
 
 // lockJoinedRoom returns a room that the actor has joined, with p.mu held. It returns nil if the actor has not joined

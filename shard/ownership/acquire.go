@@ -41,7 +41,7 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 		return *h, nil
 	}
 	if replacement, isWithdrawn := k.replacementShard(partition); isWithdrawn {
-		if h != nil && k.recheckBriefly(ctx, partition) {
+		if h != nil && k.recheckBriefly(ctx, partition) { // Storage may work after all, and fail only for heartbeats.
 			return *h, nil
 		}
 		return Holding{}, &RedirectError{replacement}

@@ -51,8 +51,8 @@ func decide(v decisionInputs) (verdict, Where) {
 	case r.Released && r.NextName == v.self.Name && v.self.State == membership.StateActive:
 		return acquire, Where{} // The previous owner named this shard as its successor, which overrides the partition table.
 	case r.Released && assignedHere:
-		// The record names another successor, but the table has changed since. No client will be sent to that shard, so
-		// it would never acquire the partition.
+		// The record names another successor, but the table has changed since. Routers no longer send clients there, so
+		// that shard might never acquire the partition.
 		return acquire, Where{}
 	case r.Released && v.promisedTo.Name != "" && v.promisedTo.Name != v.self.Name:
 		// Use the address from gossip, because the shard may have restarted since the record was written.

@@ -64,8 +64,10 @@ func (t *ringTail) writeDirectly(c *cursor) {
 	unsent.data = unsent.data[c.offset-t.start:]
 	unsent.offset = c.offset
 
+	// During the write, other goroutines set writeAgain if they have anything for the connection. They also set ringsDirty
+	// if that is in a ring, rather than a reply.
+	out.writeAgain = false
 	out.ringsDirty = false
-	out.writeAgain = false // Another goroutine sets this if it has something for the connection during the write.
 	out.writer.mode = modeNonBlocking
 	out.mu.Unlock()
 	n, err := out.write(unsent.data)
