@@ -14,7 +14,7 @@ func sessionWithIdleRooms(rooms int) *Session {
 	s := newSession(context.Background(), Options{Routers: []string{"r"}}.withDefaults())
 	for i := range rooms {
 		name := fmt.Sprintf("r%d", i)
-		s.rooms[name] = &room{session: s, name: name, state: stateUp, watch: failoverWatch{addr: "shard"}}
+		s.rooms[name] = &room{session: s, name: name, state: stateUp, watch: failoverWatch{state: watched, addr: "shard"}}
 	}
 	return s
 }
@@ -33,7 +33,7 @@ func TestLoopVisitsOnlyDirtyRoomsBetweenFullScans(t *testing.T) {
 		{"the first", func() { s.dirty.markAll() }, 0, busyInterval},
 		{"nothing has happened", func() {}, 1, busyInterval},
 		{"a message in one room", func() { s.room("r7") }, 2, busyInterval},
-		{"the room is served", func() { waits.state, waits.watch.addr = stateUp, "shard" }, 1, idleInterval},
+		{"the room is served", func() { waits.state, waits.watch.state = stateUp, watched }, 1, idleInterval},
 		{"all rest", func() {}, 0, idleInterval},
 		{"one is left", func() { s.room("r8"); delete(s.rooms, "r8") }, 1, idleInterval},
 		{"a room has lost its shard", func() { s.room("r9").moveTo("", now.Add(10*time.Millisecond)) }, 1, 10 * time.Millisecond},
@@ -48,7 +48,7 @@ func TestLoopVisitsOnlyDirtyRoomsBetweenFullScans(t *testing.T) {
 		}
 	}
 	now = now.Add(fullScanInterval)
-	s.rooms["r7"].watch.addr = "" // without marking the room dirty
+	s.rooms["r7"].watch.reset() // without marking the room dirty
 	if s.dirty.step(s.rooms, now); !s.dirty.rooms["r7"] {
 		t.Error("not all rooms were looked at in time")
 	}

@@ -12,16 +12,27 @@ import (
 //
 //  1. The session asks the router for the room's shard, and the router watches the shard that it names.
 //  2. If the room is joined elsewhere, as after a redirect, the session reports that shard, and the router watches it instead.
-//  3. When the watched shard is gone, the router sends a notice with the next owner, and watches that one.
+//  3. The router responds with the shard that it would have named. If that is another, the session reports again once it
+//     has joined: gossip may not have told the router of a new shard yet, and an older router drops such a report.
+//  4. When the watched shard is gone, the router sends a notice with the next owner, and watches that one.
 //
 // A shard that is alive but stores nothing causes no notice. The session then asks again, because its records are stuck.
 
+// watchState is how far a room can rely on the router's watch.
+type watchState int
+
+const (
+	unwatched watchState = iota // The router watches no shard that the room knows of, so a report is due.
+	watched                     // The router has named the shard, or was sent a report of it.
+	disputed                    // The router has responded to that report with another shard, while the room was joining.
+)
+
 // failoverWatch is what a room knows about the router's watch.
 type failoverWatch struct {
-	addr            string    // the watched shard, once the router has read all reports; empty if a report is needed
-	routerDisagrees bool      // while the room was being joined, the router named another shard than the reported one
-	reportAt        time.Time // earliest time for another report, after the router has rejected one
-	stuckQueryAt    time.Time // when the room was last located because a record was stuck
+	state        watchState
+	addr         string    // the shard; empty if state is unwatched
+	reportAt     time.Time // earliest time for another report, after the router has rejected one
+	stuckQueryAt time.Time // when the room was last located because a record was stuck
 }
 
 const (
@@ -30,36 +41,21 @@ const (
 	maxLocateInterval = time.Second             // maximum interval between asking the router whether a stuck room has moved
 )
 
-// noteNamed records that the router has named a shard for the room, which it therefore watches.
-func (w *failoverWatch) noteNamed(addr string) { w.addr = addr }
+// set records that the router watches the shard at addr, or will once it has read a report.
+func (w *failoverWatch) set(addr string) { w.state, w.addr = watched, addr }
 
-// requireReport makes the next reportShard send a report, even for the same shard as before.
-func (w *failoverWatch) requireReport() { w.addr = "" }
+// reset makes the next reportShard send a report.
+func (w *failoverWatch) reset() { w.state, w.addr = unwatched, "" }
 
-func (w *failoverWatch) needsReport() bool { return w.addr == "" }
-
-// reportJoinAttempt reports the shard before it has responded to the join, so that the router sends a notice if it is dead.
-func (r *room) reportJoinAttempt() {
-	r.watch.routerDisagrees = false
-	r.reportShard()
-}
-
-// reportJoined repeats the report if the router has disagreed with it. Gossip may not have told the router of a new shard
-// then, and an older router drops the report of a shard that it does not know.
-func (r *room) reportJoined() {
-	if r.watch.routerDisagrees {
-		r.watch.routerDisagrees = false
-		r.watch.requireReport()
-	}
-	r.reportShard()
-}
-
-// reportShard tells the router at which shard the room is joined or being joined, so that the router watches it for
-// failure. It does nothing if that shard is already watched.
+// reportShard tells the router at which shard the room is joined or being joined, unless the router watches that already.
 func (r *room) reportShard() {
 	router := r.session.routers.current
-	if router != nil && r.shard != nil && r.watch.addr != r.shard.addr {
-		r.watch.addr = r.shard.addr
+	if router == nil || r.shard == nil {
+		return
+	}
+	isRepeatDue := r.watch.state == disputed && r.state == stateUp
+	if r.watch.addr != r.shard.addr || isRepeatDue {
+		r.watch.set(r.shard.addr)
 		router.sendLocate(comms.Locate{Room: r.name, At: r.shard.addr}) // A Locate with an address is a report.
 	}
 }
@@ -67,7 +63,7 @@ func (r *room) reportShard() {
 // stepFailoverWatch tells the router the room's shard again, if the router rejected that before and the pause is over.
 // If a posted record is stuck, it also asks the router whether the room has moved.
 func (r *room) stepFailoverWatch(now time.Time) {
-	if r.watch.needsReport() && !now.Before(r.watch.reportAt) {
+	if r.watch.state == unwatched && !now.Before(r.watch.reportAt) {
 		r.reportShard()
 	}
 	if router := r.session.routers.current; router != nil && r.isStuck(now) {
@@ -84,6 +80,20 @@ func (r *room) isStuck(now time.Time) bool {
 	return waited > stuckAfter && now.Sub(r.watch.stuckQueryAt) > min(waited/6, maxLocateInterval)
 }
 
+// handleStuckResponse moves the room if its records are still stuck, and the router has named another shard. It reports
+// whether it has done so.
+func (r *room) handleStuckResponse(addr string) bool {
+	hasAsked := time.Since(r.watch.stuckQueryAt) < responseTimeout
+	isStillStuck := r.state == stateUp && len(r.outbox.records) > 0
+	if !hasAsked || !isStillStuck || r.shard.serves(addr) {
+		return false
+	}
+	from := r.shard
+	r.moveTo(addr, time.Time{})
+	r.session.markSuspect(from, suspectJoinTimeout)
+	return true
+}
+
 // handleReportResponse handles the response to reportShard. It names the shard that the router would have chosen.
 //
 // If that is another shard, either the router's table is outdated, or the reported shard has failed before the router
@@ -93,13 +103,14 @@ func (r *room) handleReportResponse(reportedAddr string, e comms.Event) {
 	case comms.Located:
 		isJoiningThere := r.state == stateJoining && r.watch.addr == reportedAddr
 		isJoinedThere := r.state == stateUp && r.shard.addr == reportedAddr
-		if isJoiningThere {
-			r.watch.routerDisagrees = e.Addr != reportedAddr // See reportJoined.
-		} else if isJoinedThere && !r.shard.serves(e.Addr) {
+		switch {
+		case isJoiningThere && e.Addr != reportedAddr:
+			r.watch.state = disputed
+		case isJoinedThere && !r.shard.serves(e.Addr):
 			r.session.probeShard(r.shard)
 		}
 	case comms.Error: // The router may not be watching the shard, so report it again after a pause.
-		r.watch.requireReport()
+		r.watch.reset()
 		r.watch.reportAt = time.Now().Add(max(milliseconds(e.Retry), reportPause))
 	}
 }
@@ -108,11 +119,12 @@ func (r *room) handleReportResponse(reportedAddr string, e comms.Event) {
 func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	s, from := r.session, r.shard
 	// The notice does not name the shard that is gone. Normally it is the watched one. But if the room has just moved from
-	// A to B, and its report is unanswered, the notice may be about A. B must not be blamed then.
+	// A to B, and its report is unanswered, the notice may be about A. B must not be blamed then, and the
+	// router will watch B once it has read the report.
 	goneAddr := ""
 	if !router.hasPendingShardReport(r.name) {
 		goneAddr = r.watch.addr
-		r.watch.noteNamed(e.Addr)
+		r.watch.set(e.Addr)
 	}
 	if isAlreadyThere := from != nil && from.serves(e.Addr); isAlreadyThere {
 		return

@@ -17,7 +17,7 @@ type joining struct {
 	isSent bool            // the current attempt has sent its command
 }
 
-// hasJoinedOnce reports whether Session.Join has returned. Every later attempt is a rejoin.
+// hasJoinedOnce reports whether Session.Join has succeeded. Every later attempt is a rejoin.
 func (r *room) hasJoinedOnce() bool { return r.join.caller == nil }
 
 // FromStart is the position to pass to Join to receive a room's whole history. It is shared by all sessions and must
@@ -91,7 +91,7 @@ func (r *room) joinAt(addr string, now time.Time) {
 	if r.mayJoin() {
 		r.sendJoin(now) // Do not wait for the loop's next tick.
 	}
-	r.reportJoinAttempt()
+	r.reportShard() // Do not wait for the response, so that the router sends a notice if this shard is dead.
 }
 
 // mayJoin reports whether the join can be sent. It must wait for the response to any earlier join or leave of the
@@ -207,7 +207,7 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 		r.audience = e.Audience
 		s.events.add(FactTold{Room: e.Room, Fact: e.Audience.Fact()})
 	}
-	r.reportJoined()
+	r.reportShard()
 	s.events.add(RoomLink{Room: r.name, State: LinkUp, Shard: r.shard.name, Addr: r.shard.addr, Epoch: e.Epoch, ServedBy: e.Shard})
 	r.renewSeats()
 }

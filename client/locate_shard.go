@@ -49,25 +49,16 @@ func (r *room) handleLocateResponse(reportedAddr string, e comms.Event) {
 }
 
 // handleLocated handles the router's response that the shard at addr owns the room. The response does not say who has asked,
-// so the room's state decides: findShard waits for it, or stepFailoverWatch has recently asked because records are stuck.
-// Otherwise the application has asked, and the room stays where it is.
+// so the room's state decides.
 func (r *room) handleLocated(addr string) {
-	r.watch.noteNamed(addr)
-	now := time.Now()
-	hasRecentStuckQuery := now.Sub(r.watch.stuckQueryAt) < responseTimeout
-	isStillStuck := r.state == stateUp && len(r.outbox.records) > 0
-	switch {
-	case r.state == stateLocating:
-		r.joinAt(addr, now)
-	case isStillStuck && hasRecentStuckQuery && !r.shard.serves(addr):
-		from := r.shard
-		r.moveTo(addr, time.Time{})
-		r.session.markSuspect(from, suspectJoinTimeout)
+	r.watch.set(addr)             // The router watches the shard that it has named.
+	if r.state == stateLocating { // findShard has asked.
+		r.joinAt(addr, time.Now())
 		return
 	}
-	// After a Locate query, the router watches the shard that it named. If the room is joined at another shard, tell
-	// the router to watch that one again.
-	r.reportShard()
+	if hasMoved := r.handleStuckResponse(addr); !hasMoved {
+		r.reportShard() // The room stays where it is, so the router must watch that shard again.
+	}
 }
 
 // sendLocate sends a Locate command to a router. It needs no callback: router_connections.go passes the response to every

@@ -32,7 +32,7 @@ func (b *outbox) find(id string) int {
 
 // findByUser returns the index of the record that a relayed user posted with the given ID, or -1. A Relay calls it for
 // every record of the room, so it must not search all of a long outbox. It searches the records in flight, and a few more
-// in case inFlight was just reset. Any margin is safe, because a record that is missed is acknowledged when it is resent.
+// in case inFlight was just reset. Any margin is safe: a record that is missed only stays unacknowledged until a retry.
 func (b *outbox) findByUser(user, id string) int {
 	sent := b.records[:min(b.inFlight+window, len(b.records))]
 	return slices.IndexFunc(sent, func(o *outgoing) bool { return o.ID == id && o.seat.User == user })
@@ -79,7 +79,7 @@ func (b *outbox) resendAfter(pause time.Duration) {
 	}
 }
 
-// restart makes all records be sent again, to the shard at which the room is being joined.
+// restart makes sendRecords begin with the oldest record again, for the shard at which the room is being joined.
 func (b *outbox) restart() {
 	b.inFlight = 0
 	b.waitingSince = time.Time{}
@@ -133,7 +133,8 @@ func (r *room) sendRecords(now time.Time) {
 // sendRecord sends one record of the outbox to the shard.
 //
 // A Relay forwards a client's record only once, and leaves retries to that client. A resend by the Relay could be stored
-// ahead of an earlier record that was rejected and that the client has yet to retry.
+// ahead of an earlier record that was rejected and that the client has yet to retry. A forwarded record stays in the outbox
+// until the shard responds, or until renewSeats fails it after a move.
 func (r *room) sendRecord(o *outgoing) {
 	if o.forwarded {
 		return
@@ -179,7 +180,7 @@ func (r *room) completeRecord(i int, result outcome) {
 // unacknowledged until the event is in the Events channel.
 func (s *Session) reportOutcome(o *outgoing, result outcome) {
 	if o.seat != nil {
-		s.events.add(Said{o.seat, o.Pending, result.err, result.retry, result.message.line})
+		s.events.add(Said{Seat: o.seat, Record: o.Pending, Err: result.err, Retry: result.retry, Line: result.message.line})
 		return // A Relay receives the Message separately.
 	}
 	if o.caller != nil {

@@ -104,7 +104,7 @@ func (r *room) shardIsSilent(now time.Time) bool {
 // settled reports whether the room has no pending work: it is joined, has nothing to send and has no gap.
 func (r *room) settled() bool {
 	return r.state == stateUp && !r.leave.begun && len(r.outbox.records) == 0 && r.position.aheadSince.IsZero() &&
-		!r.watch.needsReport() && r.relayed.retryAt.IsZero()
+		r.watch.state != unwatched && r.relayed.retryAt.IsZero()
 }
 
 // nextDelay returns how long the loop may sleep before the room needs another step.

@@ -212,7 +212,7 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 	s.login.end(nil)
 	s.dirty.markAll()
 	for _, r := range s.rooms {
-		r.watch.requireReport() // The new router watches nothing yet.
+		r.watch.reset() // The new router watches nothing yet.
 		r.locating.retryAt = time.Time{}
 		if r.state == stateLocating {
 			r.state = stateIdle // The Locate command went to a previous router, so ask the new one.
