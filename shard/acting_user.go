@@ -12,8 +12,9 @@ import (
 // order per actor.
 //
 // A client's session has one actor, which may join many rooms. A router's session carries the commands of many
-// clients (relayed clients). It has a separate actor for each room that each of those clients has joined. The protocol
-// calls such a room membership a seat; see comms.Person. (In package room, every joined actor has a seat.)
+// clients (relayed clients). It has one actor for the router itself (Person.Router), which subscribes to rooms, and another
+// for each room that each of those clients has joined. The protocol calls such a room membership a seat; see comms.Person.
+// (In package room, every joined actor has a seat.)
 type actor struct {
 	session *session
 
@@ -28,6 +29,9 @@ type actor struct {
 	// a new message. Only the session's reader goroutine uses it.
 	dedup *dedupCache
 }
+
+// isRelayed reports whether the actor is one of a router's clients, rather than the connection's own user.
+func (a *actor) isRelayed() bool { return a != &a.session.actor }
 
 // actorFor returns the actor on whose behalf the session sends a command. Only routers may act for others. If
 // person.Seat identifies a relayed client that has already left its room, actorFor returns a new actor that is in no
@@ -63,7 +67,7 @@ func actorOf(person *room.Person) *actor {
 }
 
 // assignSeatNumber gives a relayed client that joins a room an ID, the seat number, by which the router refers to the client
-// from now on. Numbering starts from the shard's start time, so that other shards do not assign the same numbers.
+// from now on. Numbering starts from the shard's start time, so that other shards rarely assign the same numbers.
 func (a *actor) assignSeatNumber() {
 	s := a.session
 	a.seat = s.server.counts.lastSeatNumber.Add(1)

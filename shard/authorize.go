@@ -46,7 +46,7 @@ func (s *Server) checkWithAccountReload(ctx context.Context, key string, check f
 // with the cluster secret.
 func (a *actor) checkLogin() error {
 	s := a.session
-	if s.role != comms.AsClient && a == &s.actor {
+	if s.role != comms.AsClient && !a.isRelayed() {
 		return nil
 	}
 	known := s.server.opts.Accounts

@@ -16,8 +16,8 @@ type appendState struct {
 	confirmedAt time.Time       // start of the last write of confirmOwnership that succeeded; guarded by the load lock
 }
 
-// append stores records in the partition's log. All appends of records must go through it, because it tracks storage
-// failures and reacquires the partition after data loss.
+// append stores records in the partition's log. Every record that gets a sequence number must go through it, because it
+// tracks storage failures and reacquires the partition after data loss.
 func (p *partition) append(ctx context.Context, epoch uint64, records []roomlog.Record) error {
 	s, began := p.server, time.Now()
 	err := s.opts.Log.Append(ctx, p.id, epoch, records)
@@ -89,7 +89,8 @@ func (p *partition) reloadAfterLoss(epoch uint64, lost error) {
 			s.logger.Warn("cannot reacquire a partition to reload its rooms after storage lost records", "partition", p.id, "err", err)
 			return
 		}
-		s.manager.Fenced(p.id, epoch) // closes the rooms of the old epoch, whichever shard owns the partition now
+		// p.epoch deliberately stays the old one, so this closes the rooms, whichever shard owns the partition now.
+		s.manager.Fenced(p.id, epoch)
 	})
 }
 

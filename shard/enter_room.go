@@ -18,8 +18,8 @@ import (
 const commandTimeout = time.Second
 
 // enterRoom gives a command access to a room, without joining it. It finds the room's partition, loads the room, and
-// checks the actor's login and permission. Every command that reads or changes a room uses it, except that messages to an
-// open room use lockOpenRoom. It starts over if the partition moves in the meantime, or if the room first had to store a
+// checks the actor's login and permission. Commands for a room's records or settings use it, except that messages to an
+// open room use tryLockWithoutIO. It starts over if the partition moves in the meantime, or if the room first had to store a
 // record about the actor; see prerequisite. Its errors can be sent to the client.
 //
 // p.mu is held on return exactly if r is not nil. r is nil after an error, and for room.ActHistory and room.ActCreate,
@@ -64,7 +64,7 @@ func (a *actor) enterRoomWith(lookUp headSource, name string, action room.Action
 		}
 
 		var refusal error
-		if !a.Router {
+		if !a.Router { // A router's own subscription needs no permission. Each of its clients is checked as an actor.
 			refusal = s.server.inEffect(&found.facts).Allowed(&a.Person, action)
 		}
 		// The refusal is not final if the room must first store a record, such as the membership of an invited user.

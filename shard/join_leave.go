@@ -48,7 +48,7 @@ func (req request) join(c comms.JoinRoom) {
 // buffer. The caller holds p.mu.
 func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from resumePoint) {
 	s := req.session
-	if isRelayed := req.actor != &s.actor; isRelayed {
+	if req.actor.isRelayed() {
 		req.joinRelayed(p, r, from)
 		return
 	}
@@ -157,10 +157,10 @@ func (req request) leave(c comms.LeaveRoom) {
 	defer p.mu.Unlock()
 	user := a.User
 	switch {
-	case a.seat != 0 && r.HasJoined(&a.Person):
+	case a.seat != 0 && r.HasJoined(&a.Person): // a relayed client that is in the room
 		r.removeActor(a, c.Back)
 		req.reply(comms.RoomLeft{Room: c.Room})
-	case a == &s.actor && r.subscribers[s]:
+	case !a.isRelayed() && r.subscribers[s]:
 		r.removeConnection(s, c.Back)
 		s.forgetRoom(c.Room, p)
 		s.out.Detach(r.ring, appendReply(nil, comms.RoomLeft{Room: c.Room}, req.tag))

@@ -131,8 +131,8 @@ func (p *partition) openRoom(ctx context.Context, name string) (*openRoom, error
 
 // readRoom loads a room from the log, unless another goroutine has already done so.
 //
-// It can trust p.prefetched, although that was filled earlier: this shard stores records only in open rooms, so it
-// has not changed the room since. If another shard has taken the partition and changed the room, the log rejects this
+// It can trust p.prefetched, although that was filled earlier: this shard appends to an existing room only while that is
+// open, so it has not changed the room since. If another shard has taken the partition and changed the room, the log rejects this
 // shard's appends.
 func (p *partition) readRoom(ctx context.Context, name string) error {
 	if err := p.loadLock.acquireWithin(ctx, p.server.timing.commandTimeout); err != nil {

@@ -43,7 +43,7 @@ func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) 
 		}
 		start = end
 	}
-	if isRejected := err != nil && stored == nil; isRejected && p.wasTakenOver(err) {
+	if hasFailedWholly := err != nil && stored == nil; hasFailedWholly && p.wasTakenOver(err) {
 		p.reportFenced(p.epoch, len(p.commits.records))
 	}
 	clear(p.commits.parts)
@@ -54,10 +54,13 @@ func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) 
 // wasTakenOver reports whether an append has failed with err because another shard has taken the partition. The caller
 // holds mu.
 func (p *partition) wasTakenOver(err error) bool {
-	// Storage does not always say so: a process that was suspended may just have lost its connection. But then the partition
-	// has ended, and this shard has not ended it itself, as it does in reloadAfterLoss.
-	hasEndedInvoluntarily := p.ended && !p.appends.reacquiring.Load()
-	return errors.Is(err, roomlog.ErrFenced) || hasEndedInvoluntarily
+	if errors.Is(err, roomlog.ErrFenced) {
+		return true
+	}
+	// A shard that was suspended may get a connection error instead, while its manager notices the takeover and ends the
+	// partition. Only one other event ends a partition during an append, because a planned move waits for the batch.
+	isReloading := p.appends.reacquiring.Load()
+	return p.ended && !isReloading
 }
 
 // applyEffects executes and clears the effects that a room method has added to p.effects. The caller holds mu.

@@ -38,15 +38,18 @@ func (r *openRoom) resumePointInMemory(seen *comms.Position) (from resumePoint, 
 		return resumePoint{}, true
 	case seen.Seq > r.Head().Seq:
 		return resumePoint{}, false
-	case seen.Seq < r.First(): // Its record has expired. Even if it has missed none, nothing remains to prove that.
+	case seen.Seq < r.First():
+		// Retention has removed the client's record, so the two histories cannot be compared. This never happens in a room
+		// that has all its records, because First is 0 there.
 		return resumePoint{after: r.First() - 1, historyLost: true}, true
 	}
 	after, isKnown := r.ResumeAfter(seen)
 	return resumePoint{after: after}, isKnown
 }
 
-// findResumePoint finds the resume point in storage. The result is valid only if r is still open afterwards. Errors can be
-// sent to the client. The caller must not hold the partition's mu.
+// findResumePoint finds the resume point in storage, for a position that is past the room's newest record, or whose epoch
+// the room does not remember. The result is valid only if r is still open afterwards. Errors can be sent to the client.
+// The caller must not hold the partition's mu.
 func (r *openRoom) findResumePoint(ctx context.Context, seen comms.Position) (resumePoint, error) {
 	if first, head, _ := r.bounds(); seen.Seq <= head {
 		from, err := r.compareWithLog(ctx, seen, first)
@@ -73,8 +76,8 @@ func (r *openRoom) findResumePoint(ctx context.Context, seen comms.Position) (re
 	}
 }
 
-// bounds returns the sequences of the room's oldest and newest records, and whether r is still the room's open state. The
-// caller must not hold the partition's mu.
+// bounds returns First, the sequence of the newest record, and whether r is still the room's open state. The caller must not
+// hold the partition's mu.
 func (r *openRoom) bounds() (first, head uint64, isOpen bool) {
 	p := r.partition
 	p.mu.Lock()

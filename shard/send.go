@@ -44,7 +44,7 @@ func (a *actor) submit(rec roomlog.Record, attempt room.Attempt) {
 			return
 		}
 		attempt.Seen = r.ClampSeenSeq(&a.Person, attempt.Seen) // Storage may have lost records that the client has seen.
-		search, needsSearch := p.enqueue(a, r, rec, attempt)
+		search, needsSearch := p.enqueue(a, r, rec, attempt)   // releases p.mu
 		if !needsSearch {
 			return
 		}
@@ -61,7 +61,7 @@ func (a *actor) submit(rec roomlog.Record, attempt room.Attempt) {
 // lockRoomOrReject returns the room of a record with p.mu held, and opens the room if necessary. If that fails, it rejects
 // the record and returns nil.
 func (a *actor) lockRoomOrReject(rec *roomlog.Record, attempt room.Attempt) (*partition, *openRoom) {
-	if p, r := a.lockOpenRoom(rec, attempt); r != nil {
+	if p, r := a.tryLockWithoutIO(rec, attempt); r != nil {
 		return p, r
 	}
 	if !a.checkOrderOrReject(*rec) {
@@ -80,9 +80,9 @@ func (a *actor) lockRoomOrReject(rec *roomlog.Record, attempt room.Attempt) (*pa
 	return p, r
 }
 
-// lockOpenRoom returns the room of a record, which the actor has joined, with p.mu held. It returns nil if that would
+// tryLockWithoutIO returns the room of a record, which the actor has joined, with p.mu held. It returns nil if that would
 // require I/O or waiting; the caller must then use enterRoom.
-func (a *actor) lockOpenRoom(rec *roomlog.Record, attempt room.Attempt) (*partition, *openRoom) {
+func (a *actor) tryLockWithoutIO(rec *roomlog.Record, attempt room.Attempt) (*partition, *openRoom) {
 	if !a.accountIsUsed() { // Before an account's first record, storage must note that it can no longer be unregistered.
 		return nil, nil
 	}

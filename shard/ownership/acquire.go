@@ -209,7 +209,8 @@ func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roo
 	return &RedirectError{where} // The owner has refused, or will announce the move first. It serves the client until then.
 }
 
-// acquire takes a partition by compare-and-swap on the owner record in v. The caller holds partitionSlot.changing.
+// acquire takes a partition by compare-and-swap on the owner record in v. If that succeeds but takes too long,
+// the shard holds the partition, and acquire still returns ErrNotReady. The caller holds partitionSlot.changing.
 func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) (Holding, error) {
 	start := k.monitor.Now()
 	epoch := roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.Wall))
@@ -229,7 +230,8 @@ func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) 
 	s.askedFor.Store(false)
 	s.confirmedAt.Store(k.monitor.Monotonic(start))
 	wasRequestedInRegistry := k.monitor.Wants().Remove(partition)
-	if shouldKeepAfterAcquire(v, wasRequestedInRegistry) { // A shard that cannot reach this one might request it back.
+	if shouldKeepAfterAcquire(v, wasRequestedInRegistry) {
+		// For a while, ignore requests for it in other shards' heartbeats, so that it does not move straight back.
 		s.keepUntil.Store(k.monitor.Monotonic(k.monitor.Now()) + int64(settleTime))
 	}
 	s.held.Store(h)

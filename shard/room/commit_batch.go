@@ -10,8 +10,8 @@ import (
 // now (Unix milliseconds), and appends them to records, which may hold other rooms' records. It rejects records whose
 // authors lack permission.
 //
-// A Change (a setting, an edit or a reaction) is always a batch of its own, because the permissions for later records
-// depend on whether it is stored.
+// A Change (a setting, an edit or a reaction) shares its batch only with the records that it causes, because the
+// permissions for later records depend on whether it is stored.
 func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, limit int, epoch uint64, now int64) []roomlog.Record {
 	taken := 0
 	for i := range r.queue[:min(limit, len(r.queue))] {

@@ -63,7 +63,7 @@ func (r *Ring) Wake() {
 		return
 	}
 	r.beginWalk()
-	// The loop repeats only if another goroutine has called Wake in the meantime.
+	// The loop repeats only if another goroutine has called Wake in the meantime: endWalk then begins the next walk.
 	for walks := 0; r.walk.hasWork(); walks++ {
 		if r.shouldHandOff(walks) {
 			if isQueued := r.pool.threads.enqueue(r); isQueued {
@@ -76,7 +76,7 @@ func (r *Ring) Wake() {
 
 // shouldHandOff reports whether walkThreads should perform the current walk, after the caller of Wake has performed a
 // number of walks. Waking a thread costs more than a small walk. Medium walks of several rings are cheaper on the
-// threads, where their events share writes. The caller holds r.mu.
+// threads, where a connection in several of those rings gets their events in one write. The caller holds r.mu.
 func (r *Ring) shouldHandOff(walks int) bool {
 	isLarge := len(r.walk.remaining) >= largeRing
 	isOneOfSeveralMedium := r.walk.countedAsMedium && r.pool.threads.mediumWalks.Load() > 1
@@ -129,7 +129,7 @@ func (r *Ring) visitSubscribers(n int) {
 	}
 	w.phase = walkWriting
 	w.walkers++
-	tail := r.tail()
+	tail := r.tail() // the newest events, which can be written without the lock; see ring_tail.go
 	for n > 0 && w.hasWork() {
 		batch := w.remaining[:min(visitBatch, n, len(w.remaining))]
 		w.remaining = w.remaining[len(batch):]

@@ -38,6 +38,7 @@ func (t *ringTail) writeTo(c *cursor) {
 	if !out.acquireWriterRole() {
 		return // Another goroutine is the active writer, and sends these events too.
 	}
+	// Both branches give up the role of active writer, or pass it to a goroutine.
 	if t.suffices(c) && out.canWriteDirectly() && !t.shouldGather(out) {
 		t.writeDirectly(c)
 	} else {

@@ -21,8 +21,8 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 	if p.lostTail.Load() {
 		return fmt.Errorf("append to partition %d: %w: %w", partition, roomlog.ErrRefused, roomlog.ErrLostTail)
 	}
-	// Messages and reactions are not synced to disk, because they are frequent, and clients are told if a power failure
-	// has lost some. Rooms, permissions and deletions must survive one.
+	// By default, messages and reactions are not synced to disk, because they are frequent, and clients are told if a power
+	// failure has lost some. Rooms, permissions and deletions must survive one.
 	isReaction := roomlog.IsReactionOnly(records)
 	synced := !isReaction && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.NeedsSync() })
 	mayRemoveText := !isReaction // A reaction replaces its message too, but with the same text.
