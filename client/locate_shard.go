@@ -48,8 +48,9 @@ func (r *room) handleLocateResponse(reportedAddr string, e comms.Event) {
 	}
 }
 
-// handleLocated handles the router's response that the shard at addr owns the room. The response does not say who has asked,
-// so the room's state decides.
+// handleLocated handles the router's response that the shard at addr should own the room. The question may be from findShard,
+// from stepFailoverWatch because a record has long been unacknowledged, or from the application. The response does not say
+// which, so the room's state decides.
 func (r *room) handleLocated(addr string) {
 	r.watch.set(addr)             // The router watches the shard that it has named.
 	if r.state == stateLocating { // findShard has asked.

@@ -9,8 +9,12 @@ import (
 
 // outbox holds a room's posted but unacknowledged records.
 //
-// A router uses a session too, as a Relay for many users. Each record then names its user's Seat in the room. A user's own
-// px client resends its messages itself, whereas the Relay does that for others, such as webhooks.
+// A router uses a session too, as a Relay for many users. Each record then names its user's Seat in the room. Who resends a
+// record depends on its sender:
+//
+//   - The session's own user: the session.
+//   - A relayed user without a px client, such as a webhook (Seat.Client is empty): the Relay.
+//   - A relayed px client: that client. The Relay forwards the record only once.
 type outbox struct {
 	records      []*outgoing // unacknowledged records, oldest first, which is the sending order
 	inFlight     int         // number of leading records that were passed to sendRecord since the last rejection or join

@@ -9,7 +9,7 @@ import (
 )
 
 // Table is an immutable map from partitions to the shards that should own them. All nodes compute the same Table from
-// the same list of shards.
+// the same shards and pins.
 type Table struct {
 	owners  []int32 // for each partition, its owner's index in shards; empty without shards
 	shards  []Member

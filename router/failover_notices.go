@@ -60,7 +60,7 @@ func (r *Router) watchFailover(ctx context.Context) {
 // must then be repeated, because no event tells when that node is confirmed to be gone.
 func (r *Router) notifyOfFailovers() (hasSuperseded bool) {
 	assignments, members := r.placement(), r.opts.Gossip.Members()
-	gone := map[string]bool{} // by boot ID
+	gone := map[string]bool{} // has an entry for each superseded node, by boot ID
 	var moving []*conn
 	for _, c := range r.connections() {
 		// Gone may read from storage, which can be slow. It is called without c.mu, which the connection's reader needs.

@@ -25,7 +25,7 @@ type request struct {
 type commandHandler struct {
 	role string // required role: comms.AsMember or AsOperator, or "" for any
 	// before is called ahead of run. It hands the session's pending commits to other goroutines, in case the command
-	// blocks. It is nil if run does that itself, or never blocks.
+	// blocks, and for some commands also waits for them. It is nil if run does that itself, or never blocks.
 	before func(*session)
 	run    func(request, comms.Command) // handles the command and responds
 }

@@ -89,7 +89,8 @@ func (p *partition) reloadAfterLoss(epoch uint64, lost error) {
 			s.logger.Warn("cannot reacquire a partition to reload its rooms after storage lost records", "partition", p.id, "err", err)
 			return
 		}
-		// p.epoch deliberately stays the old one, so this closes the rooms, whichever shard owns the partition now.
+		// Fenced only serves to close the rooms here, whichever shard owns the partition now. Unlike in readOutcome, p.epoch
+		// must stay the old one, or partition.end would keep them open.
 		s.manager.Fenced(p.id, epoch)
 	})
 }

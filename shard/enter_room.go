@@ -14,7 +14,7 @@ import (
 )
 
 // commandTimeout is how long a command keeps waiting or retrying, and so delays the session's later commands. It does not
-// interrupt a call to storage.
+// interrupt a call to storage, or the wait for a partition that is paused for a move.
 const commandTimeout = time.Second
 
 // enterRoom gives a command access to a room, without joining it. It finds the room's partition, loads the room, and

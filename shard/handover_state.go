@@ -43,8 +43,8 @@ func (h *handover) localTime(t int64, now time.Time) time.Time {
 	return now.Add(min(time.Duration(t-h.writtenAt())*time.Millisecond, moveGrace))
 }
 
-// hasExpired reports whether the handover's users no longer count as present, even if the owners' clocks differ. That
-// happens because a partition is acquired only on first use.
+// hasExpired reports whether the handover's users no longer count as present, even if the owners' clocks differ. A
+// handover can be that old, because the next owner acquires the partition only on first use.
 func (h *handover) hasExpired(now time.Time) bool {
 	return now.After(time.UnixMilli(h.Deadline).Add(comms.ClockSkew))
 }

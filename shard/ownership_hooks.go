@@ -123,7 +123,7 @@ func (r *ownershipHooks) Released(partition int, epoch uint64, where ownership.W
 	r.Lost(partition, epoch, where)
 }
 
-// Lost closes the partition after another shard has taken it.
+// Lost closes the partition after an epoch has ended without a release, usually because another shard has taken it.
 func (r *ownershipHooks) Lost(partition int, epoch uint64, where ownership.Where) {
 	if p := r.find(partition); p != nil {
 		p.end(epoch, where)

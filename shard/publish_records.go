@@ -58,7 +58,7 @@ func (p *partition) wasTakenOver(err error) bool {
 		return true
 	}
 	// A shard that was suspended may get a connection error instead, while its manager notices the takeover and ends the
-	// partition. Only one other event ends a partition during an append, because a planned move waits for the batch.
+	// partition. Apart from that, only reloadAfterLoss ends a partition during an append: a planned move waits for it.
 	isReloading := p.appends.reacquiring.Load()
 	return p.ended && !isReloading
 }

@@ -47,7 +47,8 @@ func (r *Room) validateMessage(effects *Effects, q *queued, now int64) (store bo
 }
 
 // addChange appends a change to the batch, together with the records that it causes and the messages that it modifies.
-// Those messages come last. They keep their sequence numbers and get no entry in r.batch, so r.batch[i] is still records[i].
+// Those messages come last. They keep their sequence numbers and get no entry in r.batch, because EndBatch pairs that with
+// the room's records by index.
 func (r *Room) addChange(records []roomlog.Record, q *queued, epoch uint64, now int64) []roomlog.Record {
 	for _, removal := range r.botRemovals(q) { // A user who is removed from a private room takes their bots along.
 		records = r.addToBatch(records, &removal, epoch, now)
