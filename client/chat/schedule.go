@@ -43,6 +43,7 @@ type Scheduler struct {
 	IsNew   bool                                // ID has never been sent
 	Entered time.Time                           // the server's time at the first attempt, from which "2h" counts
 	Address func(client.Pending) client.Pending // makes a new message a reply, in place of the open thread
+	Noted   func(note comms.Record)             // calls state.State.WithScheduledNote; it runs on the event loop
 }
 
 // now returns the server's time, so that a wrong clock on the device does not change a delay.
@@ -115,6 +116,9 @@ func (sc Scheduler) add(ctx context.Context, s *client.Session, line command.Sch
 	note, err := sc.postNote(ctx, s, text)
 	if err != nil {
 		return "", err
+	}
+	if sc.Noted != nil {
+		sc.Effects.Deliver(func() { sc.Noted(note.Record) })
 	}
 	entry := schedule.Entry{
 		Seq: note.Seq, Notes: note.Room, NoteTime: note.Time, Due: line.Due.UnixMilli(), Stage: schedule.Waiting, If: schedule.IfNew,

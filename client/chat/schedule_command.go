@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
+	"positivity-exchange/comms"
 )
 
 // Scheduling and cancelling must survive a bad connection, as sending and deleting do. This file runs /schedule as an
@@ -79,12 +80,15 @@ func (c *Controller) resumeScheduling(room string) {
 func (c *commands) scheduler(st state.State) Scheduler {
 	st.Now = c.opts.Now()
 	s := c.session
-	return Scheduler{State: st, Zone: c.Location(), Clock: c.ClockLayout(), Effects: c.effects, Join: func(notes string) {
+	sc := Scheduler{State: st, Zone: c.Location(), Clock: c.ClockLayout(), Effects: c.effects}
+	sc.Join = func(notes string) {
 		if c.session == s {
 			*c.st = c.st.WithMembers(notes, []string{c.st.User})
 			c.joinUnopened(notes)
 		}
-	}}
+	}
+	sc.Noted = func(note comms.Record) { *c.st = c.st.WithScheduledNote(st.Active, note) }
+	return sc
 }
 
 // runSchedule starts the request of a line, and calls done with its outcome.

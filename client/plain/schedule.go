@@ -6,12 +6,14 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
+	"positivity-exchange/comms"
 )
 
 // Schedule runs /schedule. A failure makes a script exit with an error, like a message that was not sent.
 func (p *lineClient) Schedule(args string) bool {
 	p.withZone(func() {
 		sc := chat.Scheduler{State: p.State(), Zone: p.location(), Clock: "15:04", Effects: &p.effects, Join: p.joinNotes}
+		sc.Noted = func(note comms.Record) { p.st = p.st.WithScheduledNote(sc.State.Active, note) }
 		sc.ID, sc.IsNew = p.ids.Next(), true
 		line, err := sc.Parse(args)
 		if !p.Script {

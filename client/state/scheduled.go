@@ -129,46 +129,53 @@ const justScheduledFor = time.Hour
 // Scheduling is the last /schedule that the user has entered in a room. It counts even if it was rejected or taken back,
 // because a correction that follows is still not meant for a posted message.
 type Scheduling struct {
-	ID     string // of its note; empty once it was taken back
-	At     time.Time
-	Thread uint64
-	After  string // the ID of the user's newest message in that view
+	At       int64  `json:"at"` // Unix milliseconds
+	Thread   uint64 `json:"thread,omitempty"`
+	After    string `json:"after,omitempty"`     // the ID of the last message that the user had sent in that view
+	NoteTime int64  `json:"note_time,omitempty"` // see schedule.Entry; 0 until its note is stored
 
-	Previous *Scheduling // nil only in the zero value
+	// These allow taking it back, and are not saved.
+	id       string // of its note; empty once it was taken back
+	previous *Scheduling
 }
 
-// newestOwnInView returns the user's newest message in the view. It skips those that the server has posted for a /schedule
-// from before a time, in Unix milliseconds: they were not written last, although they appear last.
-func (s State) newestOwnInView(scheduledSince int64) Line {
+func (s State) isRecent(last Scheduling) bool {
+	return s.Now.Sub(time.UnixMilli(last.At)) < justScheduledFor
+}
+
+// newestOwnInView returns the user's newest message in the view. Of those that the server has posted for a /schedule, it
+// counts only the ones with at least the given NoteTime, and none for 0: they appear last, but were not written last.
+func (s State) newestOwnInView(since int64) Line {
 	return s.Forecast().NewestInView(func(l Line) bool {
 		noteTime, wasScheduled := schedule.NoteTimeOf(l.ID)
-		return l.Mine && (!wasScheduled || noteTime >= scheduledSince)
+		isNewEnough := since != 0 && noteTime >= since
+		return l.Mine && (!wasScheduled || isNewEnough)
 	})
 }
 
-// earliestNoteTime returns the lowest NoteTime that a /schedule which was entered at a local time can have.
-func (s State) earliestNoteTime(entered time.Time) int64 {
-	const unmeasuredOffset = 5 * time.Second // ClockOffset is zero for a smaller difference.
-	return entered.Add(s.ClockOffset - unmeasuredOffset).UnixMilli()
-}
-
-// NewScheduling describes a /schedule that the user enters now, in the active room or its open thread.
+// NewScheduling describes a /schedule that the user enters now, in the active room or its open thread. id is that of its note.
 func (s State) NewScheduling(id string) Scheduling {
 	r := s.Current()
 	previous := r.Scheduling
-	after := s.newestOwnInView(s.earliestNoteTime(s.Now))
-	return Scheduling{ID: id, At: s.Now, Thread: r.Thread.Root, After: after.ID, Previous: &previous}
+	return Scheduling{At: s.Now.UnixMilli(), Thread: r.Thread.Root, After: s.newestOwnInView(0).ID, id: id, previous: &previous}
+}
+
+// WithScheduledNote returns the state after the note of a /schedule for a room was stored.
+func (s State) WithScheduledNote(room string, note comms.Record) State {
+	if r := s.Room(room); r == nil || r.Scheduling.id != note.ID {
+		return s
+	}
+	return s.Update(room, func(r *Room) { r.Scheduling.NoteTime = note.Time })
 }
 
 // WithoutScheduling returns the state after the user has taken back a room's last /schedule. If another came directly
 // before it, that can be taken back next.
 func (s State) WithoutScheduling(room string) State {
 	return s.Update(room, func(r *Room) {
-		last, previous := r.Scheduling, *r.Scheduling.Previous
-		if previous.ID != "" && previous.Thread == last.Thread && previous.After == last.After {
-			r.Scheduling.ID, r.Scheduling.Previous = previous.ID, previous.Previous
-		} else {
-			r.Scheduling.ID = ""
+		last, previous := &r.Scheduling, r.Scheduling.previous
+		last.id = ""
+		if previous.Thread == last.Thread && previous.After == last.After {
+			last.id, last.previous = previous.id, previous.previous
 		}
 	})
 }
@@ -177,17 +184,14 @@ func (s State) WithoutScheduling(room string) State {
 func (s State) endsInScheduling() bool {
 	r := s.Current()
 	last := r.Scheduling
-	if s.Now.Sub(last.At) >= justScheduledFor || last.Thread != r.Thread.Root {
-		return false
-	}
-	return last.After == s.newestOwnInView(s.earliestNoteTime(last.At)).ID
+	return s.isRecent(last) && last.Thread == r.Thread.Root && last.After == s.newestOwnInView(last.NoteTime).ID
 }
 
 // unfinishedScheduling returns the action of the user's last message if that is a /schedule without an outcome, and
 // otherwise nil.
 func (s State) unfinishedScheduling() *pending.Action {
 	for _, a := range s.Pending.ActionsIn(s.Active) {
-		isLast := a.Kind == pending.ActionScheduling && a.Input.ID == s.Current().Scheduling.ID
+		isLast := a.Kind == pending.ActionScheduling && a.Input.ID == s.Current().Scheduling.id
 		if isLast && s.endsInScheduling() {
 			return a
 		}
@@ -223,9 +227,21 @@ func (s State) ScheduledRefusal(command string) string {
 	case s.unfinishedScheduling() != nil:
 		return "your last message is being scheduled: once that is confirmed, " + instead
 	case slices.ContainsFunc(entries, isLast):
-		return "you last scheduled a message: " + instead + "; to " + command + " another, select it or give its number"
+		return "you last scheduled a message: " + instead + "; to " + command + " another, select it or give its #NUMBER"
 	case s.endsInScheduling():
-		return "your last line was a /schedule; to " + command + " a posted message, select it or give its number"
+		return "your last line was a /schedule; to " + command + " a posted message, select it or give its #NUMBER"
 	}
 	return ""
+}
+
+// FollowsScheduling reports whether ScheduledRefusal applies in the active room, or in one of its threads unless root is 0.
+func (s State) FollowsScheduling(root uint64) bool {
+	r := s.Current()
+	if !s.isRecent(r.Scheduling) && len(s.Personal.scheduled) == 0 {
+		return false
+	}
+	if r.Thread.Root != root {
+		s = s.Update(r.Name, func(r *Room) { r.Thread.Root = root })
+	}
+	return s.ScheduledRefusal("edit") != ""
 }

@@ -169,6 +169,9 @@ type pageState struct {
 	// The line above the input of the room, and of its open thread, that opens the list of scheduled messages.
 	Scheduled         string `json:"scheduled,omitempty"`
 	ScheduledInThread string `json:"scheduledInThread,omitempty"`
+	// The user has last written a /schedule in the room, or in its open thread; see state.State.ScheduledRefusal.
+	FollowsScheduling         bool `json:"followsScheduling,omitempty"`
+	FollowsSchedulingInThread bool `json:"followsSchedulingInThread,omitempty"`
 }
 
 // scrollRequest moves the page's viewport.

@@ -36,6 +36,8 @@
  * @property {string} [noRooms]
  * @property {string} [scheduled]
  * @property {string} [scheduledInThread]
+ * @property {boolean} [followsScheduling]
+ * @property {boolean} [followsSchedulingInThread]
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */

@@ -17,7 +17,9 @@ import {describe, describedLine, handleIntentKey, hasRows, sight} from './intent
 import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
 import {answer, discard, failEntries, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
-import {changeEntry, changeOfLast, findOwn, followsScheduling, isSameMessage, lastOwnMessage, noteSubmitted} from './own_messages.js'
+import {
+	changeEntry, changeOfLast, findOwn, followsScheduling, isSameMessage, lastOwnMessage, noteSubmitted,
+} from './own_messages.js'
 import {closePanel, openPanel} from './panels.js'
 import {showPosted} from './posted.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'

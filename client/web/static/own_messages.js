@@ -7,7 +7,7 @@ import {changeOf, entries, entryOf, hasFailed, pendingEntries} from './entries.j
 import {sight} from './intent.js'
 import {newEntry} from './outbox.js'
 import {placeOf, state} from './state.js'
-import {load, trySave} from './storage.js'
+import {keysOf, load, trySave} from './storage.js'
 import {isUntransmitted} from './take_back.js'
 
 /** @typedef {MessageRef & {text: string, tabs?: string[], isInView: boolean}} OwnMessage */
@@ -99,25 +99,30 @@ const justScheduledFor = 3600_000
 
 const schedulingKey = () => `scheduling.${state.page.user}.${placeOf()}`
 
-/** @param {Entry} entry was just submitted. A /schedule is remembered for all tabs, until a message follows it. */
-export function noteSubmitted({command, text, at, seen}) {
-	if (command && schedulesMessage(text)) trySave(schedulingKey(), JSON.stringify({at, seen, after: lastOwnMessage()}))
+/**
+ * noteSubmitted remembers a /schedule for all tabs, until a message follows it or the server has confirmed it.
+ * @param {Entry} entry
+ */
+export function noteSubmitted({command, text, at, id}) {
+	if (command && schedulesMessage(text)) trySave(schedulingKey(), `${at} ${id}`)
 	else if (!command || postsHere(text)) trySave(schedulingKey(), '')
 }
 
+/** @param {string} id of an entry that has succeeded. For a /schedule, the server's page state takes over. */
+export function noteConfirmed(id) {
+	for (const key of keysOf('scheduling.').filter(key => load(key).endsWith(' ' + id))) trySave(key, '')
+}
+
 /**
- * followsScheduling reports whether the user last wrote a /schedule here, whatever became of it. Up, /edit and /delete must
- * not choose a posted message then.
+ * followsScheduling reports whether the user has last written a /schedule here, whatever became of it. Up, /edit and /delete
+ * must not choose a posted message then.
  * @param {string} lastID see lastUnsent
  */
 export function followsScheduling(lastID) {
-	if (unsentScheduling(lastID)) return true
-	/** @type {{at: number, seen: number, after?: MessageRef} | null} */
-	const noted = JSON.parse(load(schedulingKey()) || 'null')
-	if (!noted || Date.now() - noted.at > justScheduledFor) return false
-	const last = lastOwnMessage() // It may be from another device, or be the scheduled message.
-	const hasPostedSince = !!last && last.seq > noted.seen && !(noted.after && isSameMessage(last, noted.after))
-	return !hasPostedSince
+	const isUnconfirmed = Date.now() - parseFloat(load(schedulingKey())) < justScheduledFor
+	if (isUnconfirmed || unsentScheduling(lastID)) return true
+	const isKnownToServer = state.inThread ? state.page.followsSchedulingInThread : state.page.followsScheduling
+	return !!isKnownToServer && !lastUnsent(lastID) // The server may not have the user's newer message yet.
 }
 
 /**

@@ -18,6 +18,7 @@ import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {resumeOutbox} from './other_tabs.js'
 import {ask, discard, resend, run, settle, showOutbox, takeRunning, transmitWaiting, withholdAfter} from './outbox.js'
+import {noteConfirmed} from './own_messages.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
 import {openStartedCall} from './posted.js'
@@ -226,6 +227,7 @@ function applyOutcome(id, failure) {
 	if (id === 'invitation') return signIn.forgetInvitation()
 	settleReaction(id, failure)
 	const entry = entryOf(id)
+	if (!failure) noteConfirmed(id)
 	if (failure && entry) withholdAfter(entry)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
 	if (failure && entry && !entry.opened && offerCorrection({...entry, failure})) discard(id)

@@ -144,10 +144,14 @@ func TestDeleteAfterTakingBackSchedulingChangesNothing(t *testing.T) {
 		time.Sleep(time.Second)
 		d.link.unplug()
 		time.Sleep(30 * time.Second)
-		for _, step := range []string{"/schedule 2h: x", "/schedule 3h: y", "/delete", "/delete", "<see was not scheduled>", "/delete"} {
+		const refused = "<see your last line was a /schedule>"
+		for _, step := range []string{"/schedule 2h: x", "/schedule 3h: y", "/delete", "/delete", "/delete", refused} {
 			d.perform(step)
 		}
-		d.perform("<see your last line was a /schedule>")
+		d.link.repair()
+		for _, step := range []string{"<clear>", "<quit>", "<start>", "/join hall", "<see the agenda>", "/delete", refused} {
+			d.perform(step)
+		}
 	})
 }
 
@@ -156,6 +160,8 @@ func (d *actionDesk) perform(step string) {
 	case "<quit":
 		d.inject(tcell.KeyCtrlQ, 0, tcell.ModNone)
 		<-d.ended
+	case "<clear":
+		d.inject(tcell.KeyCtrlU, 0, tcell.ModNone)
 	case "<start":
 		d.start()
 	case "<up":

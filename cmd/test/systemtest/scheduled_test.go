@@ -341,11 +341,31 @@ func TestLongWebDeleteAfterTakingBackSchedulingChangesNothing(t *testing.T) {
 	p.performAll("/schedule 2h: regret|<Enter>|/delete|<Enter>")
 	p.see("#notice", "was not scheduled")
 	p.performAll("/delete|<Enter>")
-	p.see(".failed", "it follows a /schedule")
+	p.await(isOnScreen(".failed .error", "it follows a /schedule") + " && !$('#notice').textContent")
 	d.link.repair()
 	p.performAll("a typo|<Enter>|/edit no typo|<Enter>")
 	p.see("#rows .text", "no typo")
 	p.see("#rows .text", "the agenda")
+}
+
+func TestLongWebUpEditsOnlyTheLastScheduledMessage(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	p := d.p
+	d.startIn(0)
+	p.performAll("/schedule 2s: older|<Enter>|/schedule 1h: newer|<Enter>")
+	p.see("#rows .text", "older")
+	p.see("#composer", "1 message scheduled")
+	p.settle()
+	p.press("ArrowUp", 0)
+	p.see("#notice", "in Send later")
+
+	p.performAll("/schedule 1s: newest|<Enter>")
+	p.see("#rows .text", "newest")
+	p.settle()
+	p.press("ArrowUp", 0)
+	p.await("$('#input').value === 'newest'")
 }
 
 func TestLongWebEditAfterRejectedSchedulingChangesNothing(t *testing.T) {

@@ -304,7 +304,10 @@ func TestEditAfterSchedulingChangesNoPostedMessage(t *testing.T) {
 		bob.run("/edit no typo")
 		w.await("both edits", func() bool { return len(w.stored("tea", "the new agenda"))+len(w.stored("tea", "no typo")) >= 2 })
 
+		bob.schedule("4s: posted meanwhile")
 		expectRefusal(bob, "/schedule tomorow 9am: mistyped", "cannot read")
+		w.pass(10 * time.Second)
+		w.expectStored("tea", "posted meanwhile", 1)
 		expectRefusal(bob, "/edit corrected", "your last line was a /schedule")
 
 		bob.schedule("20s: posted first")
