@@ -38,6 +38,8 @@ type threadInputs struct {
 	isJoined bool
 	status   string
 	choice   string // the account setting that says whether the user follows it
+
+	hasSettings bool // the account settings are loaded, so the user can follow it
 }
 
 // openThread opens the thread that the page shows, or closes it if a.Seq is 0.
@@ -75,7 +77,10 @@ func (s *session) renderThread() {
 		return
 	}
 	choice := s.st.Personal.Value(comms.ThreadChoice{Root: r.Thread.Root}.Fact(r.Name).Key)
-	inputs := threadInputs{r.Thread, s.sent.window.walks, r.Has(r.Thread.Root), r.Joined && !r.Joining, r.ThreadStatus(), choice}
+	inputs := threadInputs{
+		thread: r.Thread, walks: s.sent.window.walks, hasRoot: r.Has(r.Thread.Root), isJoined: r.Joined && !r.Joining,
+		status: r.ThreadStatus(), choice: choice, hasSettings: s.st.Personal.Known,
+	}
 	if inputs == s.sent.threadInputs && s.sent.thread != "" && s.sent.window.rows != nil {
 		return
 	}

@@ -153,6 +153,29 @@ func renderThreadAgain(s *session) string {
 	return fresh.sent.thread
 }
 
+func TestThreadOffersFollowOnceTheAccountSettingsAreLoaded(t *testing.T) {
+	t.Parallel()
+	templates, err := parseTemplates()
+	if err != nil {
+		t.Fatal(err)
+	}
+	handler := &Handler{templates: templates, seed: maphash.MakeSeed()}
+	s := &session{handler: handler, opts: chat.Options{Now: time.Now, Remote: true, Logger: slog.New(slog.DiscardHandler)}}
+	s.chat = chat.New(&s.st, &s.effects, &s.opts)
+	s.st.User, s.st.Page, s.st.Profiles = "ada", state.PageChat, &people.Cache{}
+	root := comms.Record{Kind: comms.KindMessage, Seq: 1, User: "bob", Content: "the plan"}
+	s.st = s.st.Open("go").Apply(client.Joined{Room: "go"}).Apply(client.Message{Room: "go", Record: root}).OpenThread(1)
+	s.renderRows()
+	s.renderThread()
+
+	s.st = s.st.WithPersonal(nil)
+	s.renderRows()
+	s.renderThread()
+	if !strings.Contains(s.sent.thread, "/follow") {
+		t.Errorf("the thread has no Follow button:\n%s", s.sent.thread)
+	}
+}
+
 func TestIncrementalRenderingEqualsFullRendering(t *testing.T) {
 	t.Parallel()
 	templates, err := parseTemplates()
