@@ -268,6 +268,15 @@ func (p *tab) eval(expression string) string {
 // await waits until a JavaScript expression is truthy. An exception counts as false.
 func (p *tab) await(condition string) {
 	p.t.Helper()
+	p.awaitOrLogPage(condition, func() bool {
+		value, _ := p.tryEval("!!(" + condition + ")")
+		return value == "true"
+	})
+}
+
+// awaitOrLogPage is like the function await, and logs the page's text if the wait fails.
+func (p *tab) awaitOrLogPage(what string, isDone func() bool) {
+	p.t.Helper()
 	met := false
 	defer func() {
 		if !met {
@@ -275,10 +284,7 @@ func (p *tab) await(condition string) {
 			p.t.Logf("the page shows:\n%s", text)
 		}
 	}()
-	await(p.t, condition, func() bool {
-		value, _ := p.tryEval("!!(" + condition + ")")
-		return value == "true"
-	})
+	await(p.t, what, isDone)
 	met = true
 }
 
@@ -296,7 +302,7 @@ func findElement(selector, text string) string {
 func (p *tab) click(selector, text string) {
 	p.t.Helper()
 	var at struct{ X, Y float64 }
-	await(p.t, "a place to click on "+selector+" "+text, func() bool {
+	p.awaitOrLogPage("a place to click on "+selector+" "+text, func() bool {
 		value, err := p.tryEval("const e = " + findElement(selector, text) + `; e.scrollIntoView({block: 'nearest'})
 			const box = e.getBoundingClientRect(), x = box.x + box.width/2, y = box.y + box.height/2
 			e.contains(document.elementFromPoint(x, y)) && (` + discardMissedClick + `, {x, y})`)

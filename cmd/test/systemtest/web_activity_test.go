@@ -74,7 +74,7 @@ func TestLongWebActivityAndFollowing(t *testing.T) {
 
 	t.Log("a mention that leaves the page before the browser has drawn it stays unread")
 	p.say("/join " + other)
-	p.see("#header", other)
+	p.see("#conversation", "beginning of #"+other) // The header changes before the join, and an earlier mention is not unread.
 	p.eval(fmt.Sprintf(`new MutationObserver((_, observer) => {
 		if (!$('#rows').textContent.includes('too brief')) return
 		observer.disconnect()
