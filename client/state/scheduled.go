@@ -140,7 +140,7 @@ type Scheduling struct {
 }
 
 func (s State) isRecent(last Scheduling) bool {
-	return s.Now.Sub(time.UnixMilli(last.At)) < justScheduledFor
+	return last.At != 0 && s.Now.Sub(time.UnixMilli(last.At)) < justScheduledFor
 }
 
 // newestOwnInView returns the user's newest message in the view. Of those that the server has posted for a /schedule, it

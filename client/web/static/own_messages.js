@@ -97,10 +97,13 @@ function unsentScheduling(lastID) {
 /** See justScheduledFor in state/scheduled.go. */
 const justScheduledFor = 3600_000
 
+/** See IDPrefix in package schedule. */
+const scheduledPrefix = 'scheduled-'
+
 const schedulingKey = () => `scheduling.${state.page.user}.${placeOf()}`
 
 /**
- * noteSubmitted remembers a /schedule for all tabs, until a message follows it or the server has confirmed it.
+ * noteSubmitted remembers a /schedule for all tabs, until a message follows it.
  * @param {Entry} entry
  */
 export function noteSubmitted({command, text, at, id}) {
@@ -108,9 +111,9 @@ export function noteSubmitted({command, text, at, id}) {
 	else if (!command || postsHere(text)) trySave(schedulingKey(), '')
 }
 
-/** @param {string} id of an entry that has succeeded. For a /schedule, the server's page state takes over. */
+/** @param {string} id of an entry that has succeeded, and may be a remembered /schedule */
 export function noteConfirmed(id) {
-	for (const key of keysOf('scheduling.').filter(key => load(key).endsWith(' ' + id))) trySave(key, '')
+	for (const key of keysOf('scheduling.')) trySave(key, load(key).replace(' ' + id, ' confirmed'))
 }
 
 /**
@@ -119,10 +122,14 @@ export function noteConfirmed(id) {
  * @param {string} lastID see lastUnsent
  */
 export function followsScheduling(lastID) {
-	const isUnconfirmed = Date.now() - parseFloat(load(schedulingKey())) < justScheduledFor
-	if (isUnconfirmed || unsentScheduling(lastID)) return true
-	const isKnownToServer = state.inThread ? state.page.followsSchedulingInThread : state.page.followsScheduling
-	return !!isKnownToServer && !lastUnsent(lastID) // The server may not have the user's newer message yet.
+	if (unsentScheduling(lastID)) return true
+	const serverAgrees = !!(state.inThread ? state.page.followsSchedulingInThread : state.page.followsScheduling)
+	const [at, outcome] = load(schedulingKey()).split(' ')
+	if (!at || Date.now() - Number(at) > justScheduledFor) {
+		return serverAgrees && !lastUnsent(lastID) // It is from another device, and the server may lack a newer message.
+	}
+	const isPosted = outcome === 'confirmed' && !serverAgrees && !!lastOwnMessage()?.id?.startsWith(scheduledPrefix)
+	return !isPosted
 }
 
 /**

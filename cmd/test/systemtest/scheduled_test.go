@@ -368,6 +368,24 @@ func TestLongWebUpEditsOnlyTheLastScheduledMessage(t *testing.T) {
 	p.await("$('#input').value === 'newest'")
 }
 
+func TestLongWebChangeAfterSchedulingSparesAMessageInSlowMode(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.openNew(inHall, true)
+	p := d.tabs[0]
+	d.enter(0, "waits")
+	d.enter(0, "/schedule 2h: later")
+	p.see("#composer", "1 message scheduled")
+	p.await("$$('.unsent').length === 1")
+	d.enter(0, "/edit corrected")
+	p.see(".failed", "use /schedule edit")
+	d.enter(1, "/delete")
+	d.tabs[1].see(".failed", "use /schedule cancel")
+	d.set(inHall, comms.FactSlow, "")
+	p.see("#rows .text", "waits")
+}
+
 func TestLongWebEditAfterRejectedSchedulingChangesNothing(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
