@@ -386,6 +386,24 @@ func TestLongWebChangeAfterSchedulingSparesAMessageInSlowMode(t *testing.T) {
 	p.see("#rows .text", "waits")
 }
 
+func TestLongWebRepeatedEnterInSendLaterPostsNoDraft(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := newPlaceDesk(t)
+	p := d.p
+	d.startIn(0)
+	p.performAll("/schedule 2h: the old text|<Enter>")
+	p.see("#composer", "1 message scheduled")
+	p.performAll("a draft")
+	p.click("#schedule", "")
+	p.eval("import(new URL('schedule.js', $('script[src]').src)).then(() => 0)") // The page may still be loading it.
+	p.click(".scheduled button", "Cancel message")
+	p.await("!$('dialog').open")
+	p.do("Input.dispatchKeyEvent", params{"type": "keyDown", "key": "Enter", "text": "\r", "autoRepeat": true})
+	p.performAll(" for now|<Enter>")
+	p.seeStored("a draft for now")
+}
+
 func TestLongWebEditAfterRejectedSchedulingChangesNothing(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
