@@ -93,10 +93,17 @@ func (sc Scheduler) Action(args string, line command.ScheduleLine) *pending.Acti
 
 // Track returns st after the user has entered a line, even an invalid one; see state.State.ScheduledRefusal.
 func (sc Scheduler) Track(st state.State, line command.ScheduleLine) state.State {
-	if line.Action != command.ScheduleNew {
+	var last state.Scheduling
+	isHere := false
+	switch line.Action {
+	case command.ScheduleNew:
+		last, isHere = sc.State.NewScheduling(sc.ID), true
+	case command.ScheduleSend, command.ScheduleEdit, command.ScheduleMove:
+		last, isHere = sc.State.ChangedScheduling(line.Seq)
+	}
+	if !isHere {
 		return st
 	}
-	last := sc.State.NewScheduling(sc.ID)
 	return st.Update(sc.State.Active, func(r *state.Room) { r.Scheduling = last })
 }
 

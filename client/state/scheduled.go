@@ -160,6 +160,19 @@ func (s State) NewScheduling(id string) Scheduling {
 	return Scheduling{At: s.Now.UnixMilli(), Thread: r.Thread.Root, After: s.newestOwnInView(0).ID, id: id, previous: &previous}
 }
 
+// ChangedScheduling is like NewScheduling, for a /schedule that changes or sends the message with a number. isHere is false
+// unless that message is scheduled for the view.
+func (s State) ChangedScheduling(seq uint64) (last Scheduling, isHere bool) {
+	r := s.Current()
+	for _, entry := range s.scheduledFor(r.Name, r.Thread.Root) {
+		if entry.Seq == seq {
+			after := s.newestOwnInView(entry.NoteTime)
+			return Scheduling{At: s.Now.UnixMilli(), Thread: r.Thread.Root, After: after.ID, NoteTime: entry.NoteTime}, true
+		}
+	}
+	return Scheduling{}, false
+}
+
 // WithScheduledNote returns the state after the note of a /schedule for a room was stored.
 func (s State) WithScheduledNote(room string, note comms.Record) State {
 	if r := s.Room(room); r == nil || r.Scheduling.id != note.ID {
@@ -190,8 +203,9 @@ func (s State) endsInScheduling() bool {
 // unfinishedScheduling returns the action of the user's last message if that is a /schedule without an outcome, and
 // otherwise nil.
 func (s State) unfinishedScheduling() *pending.Action {
+	id := s.Current().Scheduling.id
 	for _, a := range s.Pending.ActionsIn(s.Active) {
-		isLast := a.Kind == pending.ActionScheduling && a.Input.ID == s.Current().Scheduling.id
+		isLast := id != "" && a.Kind == pending.ActionScheduling && a.Input.ID == id
 		if isLast && s.endsInScheduling() {
 			return a
 		}

@@ -319,6 +319,14 @@ func TestEditAfterSchedulingChangesNoPostedMessage(t *testing.T) {
 		bob.run("/edit posted last") // The user's last message is posted now.
 		w.await("the edit", func() bool { return len(w.stored("tea", "posted last")) > 0 })
 		w.expectStored("tea", "posted first", 1)
+
+		entry := bob.schedule("1d: sent early")
+		bob.run("a remark")
+		w.cluster.lacksSteps.Store(true) // The message takes a while, as in slow mode.
+		bob.run("/schedule send %d", entry.Seq)
+		w.pass(time.Second)
+		expectRefusal(bob, "/delete", "your last line was a /schedule")
+		w.expectStored("tea", "a remark", 1)
 	})
 }
 
