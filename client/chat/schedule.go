@@ -94,15 +94,13 @@ func (sc Scheduler) Action(args string, line command.ScheduleLine) *pending.Acti
 // Track returns st after the user has entered a line, even an invalid one; see state.State.ScheduledRefusal.
 func (sc Scheduler) Track(st state.State, line command.ScheduleLine) state.State {
 	var last state.Scheduling
-	isHere := false
 	switch line.Action {
-	case command.ScheduleNew:
-		last, isHere = sc.State.NewScheduling(sc.ID), true
-	case command.ScheduleSend, command.ScheduleEdit, command.ScheduleMove:
-		last, isHere = sc.State.ChangedScheduling(line.Seq)
-	}
-	if !isHere {
+	case command.ScheduleList:
 		return st
+	case command.ScheduleNew:
+		last = sc.State.NewScheduling(sc.ID)
+	default:
+		last = sc.State.ChangedScheduling(line.Seq)
 	}
 	return st.Update(sc.State.Active, func(r *state.Room) { r.Scheduling = last })
 }

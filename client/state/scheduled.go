@@ -160,17 +160,21 @@ func (s State) NewScheduling(id string) Scheduling {
 	return Scheduling{At: s.Now.UnixMilli(), Thread: r.Thread.Root, After: s.newestOwnInView(0).ID, id: id, previous: &previous}
 }
 
-// ChangedScheduling is like NewScheduling, for a /schedule that changes or sends the message with a number. isHere is false
-// unless that message is scheduled for the view.
-func (s State) ChangedScheduling(seq uint64) (last Scheduling, isHere bool) {
+// ChangedScheduling is like NewScheduling, for a /schedule that changes, sends or cancels the message with a number. That
+// message may be for another room.
+func (s State) ChangedScheduling(seq uint64) Scheduling {
 	r := s.Current()
+	if s.unfinishedScheduling() != nil { // /delete can still take that back.
+		return r.Scheduling
+	}
+	last := Scheduling{At: s.Now.UnixMilli(), Thread: r.Thread.Root}
 	for _, entry := range s.scheduledFor(r.Name, r.Thread.Root) {
 		if entry.Seq == seq {
-			after := s.newestOwnInView(entry.NoteTime)
-			return Scheduling{At: s.Now.UnixMilli(), Thread: r.Thread.Root, After: after.ID, NoteTime: entry.NoteTime}, true
+			last.NoteTime = entry.NoteTime
 		}
 	}
-	return Scheduling{}, false
+	last.After = s.newestOwnInView(last.NoteTime).ID
+	return last
 }
 
 // WithScheduledNote returns the state after the note of a /schedule for a room was stored.
@@ -228,8 +232,11 @@ func (s State) ScheduledRefusal(command string) string {
 	r := s.Current()
 	entries := s.scheduledFor(r.Name, r.Thread.Root)
 	isLast := func(entry schedule.Entry) bool { // The entries cover other devices, and a client that has restarted.
-		age := s.Now.Add(s.ClockOffset).Sub(time.UnixMilli(entry.NoteTime))
-		return age < justScheduledFor && entry.NoteTime > s.newestOwnInView(entry.NoteTime).Time
+		now, writtenAt := s.Now.Add(s.ClockOffset).UnixMilli(), entry.NoteTime
+		if isBeingSent := entry.Due <= now && s.WillBePosted(entry); isBeingSent { // Slow mode can delay it.
+			writtenAt = entry.Due
+		}
+		return now-writtenAt < justScheduledFor.Milliseconds() && writtenAt > s.newestOwnInView(entry.NoteTime).Time
 	}
 	instead := "use /schedule cancel"
 	if command == "edit" {

@@ -107,7 +107,7 @@ const schedulingKey = () => `scheduling.${state.page.user}.${placeOf()}`
  * @param {Entry} entry
  */
 export function noteSubmitted({command, text, at, id}) {
-	if (command && schedulesMessage(text)) trySave(schedulingKey(), `${at} ${id}`)
+	if (command && isSchedule(text)) trySave(schedulingKey(), `${at} ${id}`)
 	else if (!command || postsHere(text)) trySave(schedulingKey(), '')
 }
 

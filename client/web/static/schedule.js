@@ -81,7 +81,9 @@ function returnToRoom() {
 /** @param {string} line sends or cancels a scheduled message. Its row in the room shows it until the server has responded. */
 function postChange(line) {
 	if (isPlaceholder(state.room)) return showNotice('No room is open. Choose a room, and try again.')
-	post({...newEntry(state, line), line, command: true, repeat: isRepeatable(line)})
+	const entry = {...newEntry(state, line), line, command: true, repeat: isRepeatable(line)}
+	post(entry)
+	noteSubmitted(entry)
 	returnToRoom()
 	goToEnd()
 }

@@ -322,11 +322,19 @@ func TestEditAfterSchedulingChangesNoPostedMessage(t *testing.T) {
 
 		entry := bob.schedule("1d: sent early")
 		bob.run("a remark")
+		w.pass(time.Second)
 		w.cluster.lacksSteps.Store(true) // The message takes a while, as in slow mode.
 		bob.run("/schedule send %d", entry.Seq)
 		w.pass(time.Second)
-		expectRefusal(bob, "/delete", "your last line was a /schedule")
+		expectRefusal(bob, "/delete", "you last scheduled a message")
 		w.expectStored("tea", "a remark", 1)
+
+		entry = bob.schedule("1d: for tea")
+		w.open(bob, w.room("general"))
+		bob.run("in another room")
+		bob.run("/schedule edit %d secrte", entry.Seq)
+		w.pass(time.Second)
+		expectRefusal(bob, "/edit secret", "your last line was a /schedule")
 	})
 }
 
