@@ -62,7 +62,8 @@ export function entryFor(text) {
  */
 function refusalAfterScheduling(change) {
 	const command = changeOf(change)?.text ? 'edit' : 'cancel'
-	return `Not sent: it follows a /schedule. For a scheduled message, use /schedule ${command}; for a posted one, its buttons.`
+	const forScheduled = `For a scheduled message, open Send later, or use /schedule ${command} NUMBER.`
+	return `Not sent: it follows a /schedule. ${forScheduled} A posted message has its own buttons.`
 }
 
 /** keepOpenEdit lists a changed edit as not sent, before a reply or another edit replaces it. */
