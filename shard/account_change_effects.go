@@ -85,7 +85,7 @@ func (s *session) evictUnauthorized(users accounts.Concerned) {
 		if r := p.rooms[name]; r != nil {
 			for person := range r.People() {
 				a := actorOf(person)
-				if a.session == s && a != &s.actor && users.Has(a.User) && a.checkLogin() != nil {
+				if a.session == s && a.isRelayed() && users.Has(a.User) && a.checkLogin() != nil {
 					r.evict(a)
 				}
 			}

@@ -82,7 +82,7 @@ func (r *openRoom) removeConnection(s *session, mayReturn bool) {
 // client, its session is also unsubscribed.
 func (r *openRoom) removeWithError(a *actor, reason comms.Error) {
 	reason.Room = r.Name()
-	if s := a.session; a == &s.actor {
+	if s := a.session; !a.isRelayed() {
 		r.removeConnection(s, true)
 		s.forgetRoom(r.Name(), r.partition)
 		s.out.Detach(r.ring, nil)

@@ -199,7 +199,8 @@ func (s *scenario) act(name byte, what string) {
 	id, full := strings.CutSuffix(what, ":full")
 	id, again := strings.CutSuffix(id, "+")
 	id, other := strings.CutSuffix(id, "*")
-	s.submit(who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: id, Content: fmt.Sprint(id, other)}, Attempt{Again: again || other}, full)
+	rec := roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: id, Content: fmt.Sprint(id, other)}
+	s.submit(who, rec, Attempt{Again: again || other}, full)
 }
 
 // change mirrors request.setFact in package shard.
