@@ -113,7 +113,8 @@ export function noteSubmitted({command, text, at, id}) {
 
 /** @param {string} id of an entry that has succeeded, and may be a remembered /schedule */
 export function noteConfirmed(id) {
-	for (const key of keysOf('scheduling.')) trySave(key, load(key).replace(' ' + id, ' confirmed'))
+	const key = keysOf('scheduling.').find(other => load(other).endsWith(' ' + id))
+	if (key) trySave(key, load(key).replace(id, 'confirmed'))
 }
 
 /**
