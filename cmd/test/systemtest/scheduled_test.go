@@ -304,16 +304,22 @@ func TestLongWebScheduledMessageIsMarkedAndCancelled(t *testing.T) {
 	ada.await("$('#rows article') && !$('.unsent') && !$('.scheduled-mark')")
 }
 
+// postAgendaAndGoOffline returns an offline page whose user has last posted "the agenda".
+func postAgendaAndGoOffline(t *testing.T) *placeDesk {
+	d := newPlaceDesk(t)
+	d.startIn(0)
+	d.p.performAll("the agenda|<Enter>")
+	d.p.seeStored("the agenda")
+	d.link.unplug()
+	d.p.see("#status", "Offline")
+	return d
+}
+
 func TestLongWebDeleteTakesBackWaitingScheduling(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
-	d := newPlaceDesk(t)
+	d := postAgendaAndGoOffline(t)
 	p := d.p
-	d.startIn(0)
-	p.performAll("the agenda|<Enter>")
-	p.seeStored("the agenda")
-	d.link.unplug()
-	p.see("#status", "Offline")
 	p.performAll("/schedule 2h: kept|<Enter>|/schedule 3h: regret|<Enter>|/schedule 4h: regret again|<Enter>")
 	p.performAll("/delete|<Enter>|/delete|<Enter>")
 	p.see("#status", "1 waiting")
@@ -331,13 +337,8 @@ func TestLongWebDeleteTakesBackWaitingScheduling(t *testing.T) {
 func TestLongWebDeleteAfterTakingBackSchedulingChangesNothing(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
-	d := newPlaceDesk(t)
+	d := postAgendaAndGoOffline(t)
 	p := d.p
-	d.startIn(0)
-	p.performAll("the agenda|<Enter>")
-	p.seeStored("the agenda")
-	d.link.unplug()
-	p.see("#status", "Offline")
 	p.performAll("/schedule 2h: regret|<Enter>|/delete|<Enter>")
 	p.see("#notice", "was not scheduled")
 	p.performAll("/delete|<Enter>")
@@ -407,13 +408,8 @@ func TestLongWebRepeatedEnterInSendLaterPostsNoDraft(t *testing.T) {
 func TestLongWebEditAfterRejectedSchedulingChangesNothing(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
-	d := newPlaceDesk(t)
+	d := postAgendaAndGoOffline(t)
 	p := d.p
-	d.startIn(0)
-	p.performAll("the agenda|<Enter>")
-	p.seeStored("the agenda")
-	d.link.unplug()
-	p.see("#status", "Offline")
 	p.performAll("/schedule tomorow 9am: the contrat|<Enter>|/edit the contract|<Enter>")
 	p.see(".failed", "use /schedule edit")
 	p.await("$('.failed [data-do=retry]').hidden")
