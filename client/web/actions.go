@@ -78,6 +78,7 @@ func (s *session) act(a action) {
 		s.refreshProfile()
 	case "panel":
 		s.setPanel(panelState{a.Panel, a.Text, a.Seq})
+		s.panel.ask = a.Ask
 	case "more-rooms":
 		s.panel.morePages++
 	case "more":

@@ -30,6 +30,7 @@ var searchPanels = []string{
 // panel is the open dialog, with the data that was fetched for it.
 type panel struct {
 	panelState
+	ask        int // see frame.PanelAsk
 	people     peopleState
 	facts      []comms.Fact     // settings of the active room; nil until loaded
 	operator   bool             // the user has the operator role

@@ -118,6 +118,9 @@ type frame struct {
 
 	// Answered is the last action.Ask, once the dialog, the completions and the description are final.
 	Answered int `json:"answered,omitempty"`
+	// PanelAsk is the action.Ask for which the part "panel-body" was rendered, or 0 if a command has opened the dialog.
+	// The page ignores content that arrives after the user has opened another dialog.
+	PanelAsk int `json:"panelAsk,omitempty"`
 }
 
 // pageState is what the script needs besides HTML.

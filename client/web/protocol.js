@@ -84,6 +84,7 @@
  * @property {Reply & {at?: number, for?: number}} [thread]
  * @property {number} [link]
  * @property {number} [answered]
+ * @property {number} [panelAsk]
  * @property {Completions} [completions]
  * @property {Completions} [tab]
  */

@@ -203,6 +203,7 @@ func (s *session) renderChat() pageState {
 	if html := s.renderPanel(); html != s.sent.panel {
 		s.sent.panel = html
 		s.next.setPart("panel-body", html)
+		s.next.PanelAsk = s.panel.ask
 	}
 	if s.asked != 0 && s.listIsComplete() && s.completing == "" && !s.describingWaits {
 		s.next.Answered, s.asked = s.asked, 0

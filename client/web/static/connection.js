@@ -121,6 +121,8 @@ export function ask(action) {
 	if (socket?.readyState === WebSocket.OPEN) send({...action, ask: ++asked})
 }
 
+export const lastAsk = () => asked
+
 /** isAnswered reports whether the results of ask are final. They are after the connection has ended. */
 export const isAnswered = () => answered === asked
 

@@ -1,6 +1,6 @@
 // The dialog. The server renders its content; index.html has the title of each kind.
 /** @import {Action} from '../protocol.js' */
-import {ask, isAnswered} from './connection.js'
+import {ask, isAnswered, lastAsk} from './connection.js'
 import {$, closest, dialog, find, findAll, input, parse, restoreCaret, touch, updateChildren} from './dom.js'
 import {messageMenu} from './message_menu.js'
 import {canNotify} from './notices.js'
@@ -22,6 +22,8 @@ const groupButton = '<button data-panel="group"><svg class="icon" aria-hidden="t
 const shareForm = find(document, '#share', HTMLFormElement)
 /** @type {About} of the open dialog */
 let subject = {}
+/** The number of the ask that has opened the dialog, or 0. Content for an earlier one belongs to another dialog. */
+let openingAsk = 0
 /** @type {{update?: DocumentFragment} | null} set while the dialog ignores the server; see restorePanel */
 let frozen = null
 /** @type {HTMLDataElement | null} the server's part of the message's menu */
@@ -48,6 +50,7 @@ export const findsRooms = (name = dialog.dataset.name ?? '') => name === 'rooms'
 export function showPanel(name, about) {
 	const {text = '', from} = about
 	subject = about
+	openingAsk = 0
 	releasePanel()
 	if (isSearch(name)) {
 		dialog.dataset.name = ''
@@ -111,6 +114,7 @@ export function openPanel(name, {text, seq, from} = {}) {
 	menuTexts = null
 	showMessageMenu()
 	ask({do: 'panel', panel: name, text, seq})
+	openingAsk = lastAsk()
 	reportView()
 }
 
@@ -154,11 +158,15 @@ export function closePanel() {
 	reportView()
 }
 
-/** @param {string} html of the server's panel, which is either search results or the content of the dialog */
-export function applyPanel(html) {
+/**
+ * @param {string} html of the server's panel, which is either search results or the content of the dialog
+ * @param {number} panelAsk see frame.PanelAsk
+ */
+export function applyPanel(html, panelAsk = 0) {
 	const wanted = parse(html)
 	const isFirst = !body.firstChild
 	if (wanted.querySelector('[data-query]')) applyResults(wanted)
+	else if (panelAsk < openingAsk) return
 	else if (frozen) frozen.update = wanted
 	else if (findsRooms()) showRooms(wanted)
 	else if (wanted.querySelector('data')) showMessageMenu(wanted.querySelector('data'))
@@ -210,6 +218,7 @@ function knownRooms() {
  * A dialog with typed text, or with a code that is shown only once, therefore stays as it is until releasePanel.
  */
 export function restorePanel() {
+	openingAsk = 0
 	dialog.dispatchEvent(new Event('restored'))
 	if (!dialog.open) {
 		if (hasSearch()) requestSearch()

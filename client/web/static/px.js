@@ -114,7 +114,7 @@ function applyFrame(frame) {
 	if (frame.rooms) applyRoomList(frame.rooms)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
 		if (id === 'thread-rows') applyThread(html)
-		else if (id === 'panel-body') applyPanel(html)
+		else if (id === 'panel-body') applyPanel(html, frame.panelAsk)
 		else if (id !== 'header' || serverHasRoom()) updateChildren($(id), parse(html))
 	}
 	if (serverHasRoom()) {

@@ -144,3 +144,42 @@ func TestLongWebTypingInADialogHasNoEffect(t *testing.T) {
 		t.Errorf("got %s, want %s", after, before)
 	}
 }
+
+// On a slow link, a dialog's content can arrive after the user has opened the next one. It must not replace the controls
+// at which the user is aiming.
+func TestLongWebDialogIgnoresContentOfAnEarlierOne(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	tabs := openTwoTabs(t)
+	tabs.openNew(inBoard, false)
+	tabs.tabs[1].close()
+	d := dialogDesk{tabs, tabs.tabs[0]}
+	d.eval(`const {send} = WebSocket.prototype
+		const record = ({data}) => {
+			if (JSON.parse(data).parts?.['panel-body']) window.lastContent = data
+		}
+		WebSocket.prototype.send = function(text) {
+			window.socket = this
+			this.addEventListener('message', record)
+			send.call(this, text)
+		}; ''`)
+	for _, c := range []struct{ earlier, open, control string }{
+		{"emoji", "message", "[data-do=copy]"},
+		{"dnd", "settings", "select"},
+		{"user", "account", "[data-panel=settings]"},
+	} {
+		d.eval("window.lastContent = ''")
+		d.openDialog(c.earlier)
+		d.tab.await("window.lateContent = lastContent")
+		d.press("Escape", 0)
+		d.openDialog(c.open)
+		d.tab.await("$('#panel').matches('.listed')")
+		isKept := d.eval(fmt.Sprintf(`const control = $('#panel-body %s')
+			socket.onmessage({data: lateContent})
+			control.isConnected`, c.control))
+		if isKept != "true" {
+			t.Errorf("the content of the dialog %s has replaced that of %s", c.earlier, c.open)
+		}
+		d.press("Escape", 0)
+	}
+}

@@ -43,6 +43,12 @@ func (p *tab) selectOption(command, value string) {
 	p.eval(fmt.Sprintf("%s.value = %q; void %[1]s.dispatchEvent(new Event('change', {bubbles: true}))", list, value))
 }
 
+// awaitRead waits until the user has read a room up to a message. One that the browser has not drawn yet stays unread.
+func (p *tab) awaitRead(user, room string, seq uint64) {
+	p.t.Helper()
+	p.await(fmt.Sprintf("localStorage['px.marks.%s']?.split(' ').includes('%s:%d')", user, room, seq))
+}
+
 // hold delays the page's calls of a method until release, as a slow connection would.
 func (p *tab) hold(object, method string) {
 	p.t.Helper()
@@ -65,7 +71,7 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	drainEvents(bot)
 
 	// A name in a message opens its user, and a room that does not exist is not created.
-	postAll(t, bot, lobby, "ask @wilbur in #"+room)
+	p.awaitRead("wanda", lobby, postAll(t, bot, lobby, "ask @wilbur in #"+room))
 	p.click(".reference", "@wilbur")
 	p.see("dialog", "direct message")
 	p.click("[data-do=close]", "")
