@@ -90,11 +90,12 @@ stop_lanes() {
   done
 }
 
-# summarize FLAG... prints the skipped tests and the result of each step, and exits with status 1 if a step failed. The
-# flags are those of testreport.
+# summarize FLAG... prints the skipped and the failed tests and the result of each step, and exits with status 1 if a step
+# failed. The flags are those of testreport.
 summarize() {
   if [ -s "$work/tests" ]; then
     go run ./cmd/test/testreport -skipped "$work/tests" "$@" || echo "the check of skipped tests FAILED" >>"$work/summary"
+    go run ./cmd/test/testreport -failed "$work/tests"
   fi
   echo "== summary (after $((SECONDS / 60)) min)"
   cat "$work/summary"

@@ -1,13 +1,14 @@
-// Command testreport lets .ci/run list the tests that no step ran.
+// Command testreport lets .ci/run list the tests that failed, and those that no step ran.
 //
 // With -record FILE, it reads the output of go test -json, prints what go test prints without -json, and appends the
 // outcome of each test to FILE. It exits with status 1 if a package failed. With -skipped FILE, it prints the tests
 // that were skipped in every recorded run, with the reason. With -require-programs, it then exits with status 1 if a
-// reason is a missing program.
+// reason is a missing program. With -failed FILE, it prints the failed tests with the first lines of their messages.
 package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -20,7 +21,7 @@ import (
 	"strings"
 )
 
-// event is a line of go test -json. In the record, Output is the reason for a skip.
+// event is a line of go test -json. In the record, Output is the reason for a skip or a failure.
 type event struct {
 	Action, Package, Test, Output string
 }
@@ -33,22 +34,26 @@ var (
 func main() {
 	record := flag.String("record", "", "append the outcomes of the tests on standard input to `FILE`")
 	skipped := flag.String("skipped", "", "print the tests in `FILE` that never ran")
+	failed := flag.String("failed", "", "print the tests in `FILE` that failed")
 	verbose := flag.Bool("v", false, "also print the output of passing tests")
 	requirePrograms := flag.Bool("require-programs", false, "with -skipped, fail if a test lacked a program")
 	flag.Parse()
-	if err := run(*record, *skipped, *verbose, *requirePrograms); err != nil {
+	if err := run(*record, *skipped, *failed, *verbose, *requirePrograms); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(record, skipped string, verbose, requirePrograms bool) error {
-	if skipped != "" {
-		file, err := os.Open(skipped)
+func run(record, skipped, failed string, verbose, requirePrograms bool) error {
+	if record == "" {
+		file, err := os.Open(cmp.Or(failed, skipped))
 		if err != nil {
 			return err
 		}
 		defer file.Close()
+		if failed != "" {
+			return printFailed(file, os.Stdout)
+		}
 		return printSkipped(file, os.Stdout, requirePrograms)
 	}
 	file, err := os.OpenFile(record, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
@@ -91,8 +96,11 @@ func report(in io.Reader, out, record io.Writer, verbose bool) (result error) {
 			}
 			delete(held, e.Package)
 		default:
-			if e.Action == "skip" {
+			switch e.Action {
+			case "skip":
 				e.Output = lastMessage(held[e.Package], e.Test)
+			case "fail":
+				e.Output = headlines(held[e.Package], e.Test)
 			}
 			if err := json.NewEncoder(record).Encode(e); err != nil {
 				return err
@@ -113,6 +121,35 @@ func lastMessage(lines []event, test string) string {
 		}
 	}
 	return ""
+}
+
+// messageStart matches the first line of a message that a test has logged.
+var messageStart = regexp.MustCompile(`^    \w+\.go:\d+: `)
+
+const maxHeadlines = 20
+
+// headlines returns the first lines of a test's last messages. The logs of its servers would bury the cause of a failure.
+func headlines(lines []event, test string) string {
+	var found []string
+	for _, line := range lines {
+		if line.Test == test && messageStart.MatchString(line.Output) {
+			found = append(found, fmt.Sprintf("%.300s\n", strings.TrimRight(line.Output, "\n")))
+		}
+	}
+	return strings.Join(found[max(0, len(found)-maxHeadlines):], "")
+}
+
+func printFailed(record io.Reader, out io.Writer) error {
+	for events := json.NewDecoder(record); events.More(); {
+		var e event
+		if err := events.Decode(&e); err != nil {
+			return err
+		}
+		if e.Action == "fail" {
+			fmt.Fprintf(out, "== failed: %s %s\n%s", e.Package, e.Test, e.Output)
+		}
+	}
+	return nil
 }
 
 // printSkipped omits the tests that package testlevel skipped, because their names assign them to another step.

@@ -17,7 +17,7 @@ const exampleTests = `package example
 import ("os"; "testing")
 
 func TestPasses(t *testing.T)    { t.Log("noise") }
-func TestFails(t *testing.T)     { t.Run("part", func(t *testing.T) { t.Error("wrong sum") }) }
+func TestFails(t *testing.T)     { t.Run("part", func(t *testing.T) { t.Error("wrong sum\ndetails") }) }
 func TestNeedsNft(t *testing.T)  { t.Log("noise"); t.Skip("nft is missing") }
 func TestElsewhere(t *testing.T) { t.Skip("set PX_LONG=1 to run this test") }
 func TestSized(t *testing.T)     { t.Run("full size", func(t *testing.T) { t.Skip("set PX_SYSTEM=1 to run this test") }) }
@@ -57,6 +57,14 @@ func TestReportOfRealRuns(t *testing.T) {
 		if strings.Contains(out.String(), "noise") {
 			t.Errorf("%s: want no output of passed or skipped tests in:\n%s", c.flags, &out)
 		}
+	}
+	var failures strings.Builder
+	if err := printFailed(bytes.NewReader(record.Bytes()), &failures); err != nil {
+		t.Fatal(err)
+	}
+	wantFailures := "== failed: example TestFails/part\n    example_test.go:6: wrong sum\n== failed: example TestFails\n"
+	if failures.String() != wantFailures {
+		t.Errorf("got %q, want %q", &failures, wantFailures)
 	}
 	var out strings.Builder
 	if err := printSkipped(&record, &out, false); err != nil {
