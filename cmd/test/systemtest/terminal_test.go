@@ -125,13 +125,18 @@ func (w *pane) keys(names ...string) {
 func (w *pane) line(text string) {
 	w.t.Helper()
 	w.typeText(text)
-	words := strings.Fields(text)
-	last := words[len(words)-1]
-	w.see(last, func(screen string) bool { // Only look at the input line; the word may appear elsewhere.
-		return strings.Contains(screen[max(0, strings.LastIndex(screen, "▸")):], last)
+	// A long text wraps or scrolls, and its last word alone may also be in the previous line or in a hint.
+	const endLength = 20
+	typed := []rune(withoutSpaces(text))
+	end := string(typed[max(0, len(typed)-endLength):])
+	w.see(text, func(screen string) bool {
+		input := screen[max(0, strings.LastIndex(screen, "▸")):]
+		return strings.Contains(withoutSpaces(input), end)
 	})
 	w.keys("Enter")
 }
+
+func withoutSpaces(text string) string { return strings.Join(strings.Fields(text), "") }
 
 func (w *pane) typeText(text string) {
 	w.t.Helper()
