@@ -167,7 +167,7 @@ func TestLongWebSections(t *testing.T) {
 	p.say("/leave")
 	await(t, "the removal of #board", func() bool { return sectionsOf(t, users["ada"])[board] == "" })
 	p.say("/join random")
-	p.see("#header", "random")
+	p.await("location.hash === '#random' && " + pageOutboxIsEmpty) // The header names the room before it is open.
 
 	t.Log("a collapsed section stays collapsed, shows a mention, and is reached by keyboard")
 	p.click("#rooms h2 button", name)
