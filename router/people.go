@@ -20,8 +20,9 @@ func (c *conn) listPeople(command comms.ListPeople) comms.Event {
 	if !c.helloDone {
 		return comms.Error{Code: comms.CodeHelloFirst, Message: "send hello first to log in; only logged-in users can look up accounts"}
 	}
-	if command.In == "" && (len(command.Users) <= 1 || c.isOperator()) {
-		c.router.refreshAccounts(c.ctx) // the user may have changed the account just now
+	mayFollowChange := len(command.Users) <= 1 || c.isOperator() // The user may have changed the account just now.
+	if command.In == "" && (mayFollowChange || c.hasJustRegistered()) {
+		c.router.refreshAccounts(c.ctx)
 	}
 	isOperator := c.isOperator()
 	mayList := isOperator || c.router.opts.Names.Private() && command.InvitedBy == "" // There, only accounts can log in.
@@ -41,6 +42,14 @@ func (c *conn) listPeople(command comms.ListPeople) comms.Event {
 		}
 	}
 	return list
+}
+
+// hasJustRegistered reports whether the connection's user has an account that the router has yet to read.
+func (c *conn) hasJustRegistered() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, isKnown := c.router.opts.Names.Entry(c.user)
+	return c.key != "" && !isKnown
 }
 
 // suggestGroup returns the room name for a group of the connection's user and others. A guest gets none, because a guest

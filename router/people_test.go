@@ -1,6 +1,7 @@
 package router
 
 import (
+	"context"
 	"reflect"
 	"testing"
 	"testing/synctest"
@@ -89,4 +90,35 @@ func TestOnlyItsMembersGetTheNameOfAGroup(t *testing.T) {
 			t.Error("the name does not depend on the secret")
 		}
 	})
+}
+
+// Clients cache for a minute that a user has no account, and a router learns of a registration only at its next poll.
+func TestPeopleIncludesAUserWhoHasJustRegistered(t *testing.T) {
+	for _, test := range []struct {
+		name, user, key string
+		wantReads       int
+		wantPeople      int
+	}{
+		{"the new user", "mia", "KM", 1, 2},
+		{"an older user", "ada", "KA", 0, 1},
+		{"a guest", "cy", "", 0, 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r, stop := newPipeRouter()
+			defer stop()
+			r.opts.Names.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "ada", Value: "KA"}, true)
+			reads := 0
+			r.opts.ReadNames = func(context.Context) error {
+				reads++
+				r.opts.Names.Apply(comms.Position{Seq: 2, Epoch: 1}, comms.Fact{Key: "mia", Value: "KM"}, true)
+				return nil
+			}
+			r.wg.Go(func() { r.accountsRefresher.serve(r.ctx, r.readAccounts) })
+			c := &conn{router: r, ctx: r.ctx, helloDone: true, user: test.user, key: test.key}
+			list := c.listPeople(comms.ListPeople{Users: []string{"ada", "mia"}}).(comms.PeopleList)
+			if len(list.People) != test.wantPeople || reads != test.wantReads {
+				t.Errorf("%s: got %+v after %d reads, want %d people after %d", test.name, list.People, reads, test.wantPeople, test.wantReads)
+			}
+		})
+	}
 }
