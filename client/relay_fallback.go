@@ -93,9 +93,10 @@ func (s *Session) unreachableRelay(l *link, cause error) error {
 		message := "cannot reach the relaying router at " + l.addr + ": " + reason
 		return unreachableRelayError{&RefusedError{Code: comms.CodeNotReady, Message: message}}
 	case hasNeverWorked && !tlsconn.IsConfigError(cause): // For example, a container's port has another public number.
-		return &RefusedError{Code: comms.CodeNotReady, Message: fmt.Sprintf(
+		message := fmt.Sprintf(
 			"cannot use %s, the server's --public address: %s; set --public to an address that clients reach, such as %s",
-			l.addr, reason, router.addr)}
+			l.addr, reason, router.addr)
+		return unreachableRelayError{&RefusedError{Code: comms.CodeNotReady, Message: message}}
 	}
 	return nil
 }

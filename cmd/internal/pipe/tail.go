@@ -118,9 +118,18 @@ func (t *tailer) join(parent context.Context, room string) (*stopPosition, error
 		end, err = t.findEnd(ctx, room)
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = t.opts.TimeoutErr(room)
+		err = t.explainTimeout(room, err)
 	}
 	return &end, err
+}
+
+// explainTimeout adds the last rejection to TimeoutErr, unless that only says that the room has no shard.
+func (t *tailer) explainTimeout(room string, err error) error {
+	timeout := t.opts.TimeoutErr(room)
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code != comms.CodeNoShard {
+		return fmt.Errorf("%w; the last error was: %w", timeout, refused)
+	}
+	return timeout
 }
 
 // findEnd finds the newest message or topic. The room may have newer records of other kinds, which are not printed.

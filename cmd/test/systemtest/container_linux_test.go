@@ -88,8 +88,9 @@ func TestRemappedPortNamesPublic(t *testing.T) {
 				}()
 			}
 			for range lines {
-				if got := <-results; !strings.Contains(got, want) {
-					t.Errorf("got %q, want %q", got, want)
+				got := strings.TrimSpace(<-results)
+				if lastLine := got[strings.LastIndex(got, "\n")+1:]; !strings.Contains(lastLine, want) {
+					t.Errorf("got %q, want %q in the last line", got, want)
 				}
 			}
 			if name == "closed" && !t.Failed() {
