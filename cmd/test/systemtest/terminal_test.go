@@ -133,6 +133,7 @@ func (w *pane) line(text string) {
 		input := screen[max(0, strings.LastIndex(screen, "▸")):]
 		return strings.Contains(withoutSpaces(input), end)
 	})
+	time.Sleep(10 * time.Millisecond) // The client joins input that follows within term.burstWait to the text.
 	w.keys("Enter")
 }
 
