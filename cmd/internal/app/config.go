@@ -35,7 +35,7 @@ type Config struct {
 	Secret          string   // the cluster secret (PX_SECRET): 32 bytes in hexadecimal or base64
 	Listen          string   // host:port for clients
 	HTTP            string   // router only: host:port for health and status; empty: disabled
-	HTTPIsDefault   bool     // the operator did not choose HTTP, so the router also runs if that address is in use
+	HTTPIsOptional  bool     // the router also runs if that address is in use
 	WebhookListen   string   // router only: host:port for webhooks and the HTTP API, or "systemd"; empty: disabled
 	WebhookURL      string   // public URL of this or another router's webhook listener; empty: derived from this router's host
 	WebURL          string   // URL of the web client, for links; empty: none

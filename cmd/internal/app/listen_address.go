@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// ListenHTTP listens on c.HTTP for health and status requests. The listener is nil if c.HTTP is empty, or if it is the
-// default address and in use, as it is for the second router on a host.
+// ListenHTTP listens on c.HTTP for health and status requests. The listener is nil if c.HTTP is empty, or if it is
+// optional and in use, as the default address is for the second router on a host.
 func (c Config) ListenHTTP() (net.Listener, error) {
 	if c.HTTP == "" { // An empty address would bind a random port on every interface.
 		return nil, nil
@@ -21,8 +21,8 @@ func (c Config) ListenHTTP() (net.Listener, error) {
 		return c.Probes.Lend(), nil
 	}
 	ln, err := c.listenOn("--http", c.HTTP)
-	if c.HTTPIsDefault && errors.Is(err, syscall.EADDRINUSE) {
-		c.Logger.Warn("cannot serve health checks and metrics, because the default address is in use; "+
+	if c.HTTPIsOptional && errors.Is(err, syscall.EADDRINUSE) {
+		c.Logger.Warn("cannot serve health checks and metrics, because the address is in use; "+
 			"set --http to another address, or to off", "addr", c.HTTP)
 		return nil, nil
 	}

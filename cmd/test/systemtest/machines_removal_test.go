@@ -191,6 +191,16 @@ func TestLongMachineWithoutStoreHasHealthChecks(t *testing.T) {
 	second := first.add("", "--no-store", "--http", m.probes)
 	awaitLog(t, second.process, "cannot serve health checks")
 
+	t.Log("release 0.11.0 starts all of these, because it ignores the address")
+	router, err := launch(t, m.command("router", "--listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0", "--http", m.probes))
+	if err != nil {
+		t.Fatalf("a router beside the machine: %v: %s", err, router.log())
+	}
+	awaitLog(t, router, "cannot serve health checks")
+	second.process.kill()
+	second.process = second.up("--http", machine.Addr(second.addr).At(machine.PortShard))
+	awaitLog(t, second.process, "cannot serve health checks")
+
 	for _, p := range nodes {
 		p.kill()
 	}

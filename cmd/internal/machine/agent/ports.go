@@ -47,6 +47,10 @@ func (a *Agent) openProbePort(self machine.Member) error {
 		return nil
 	}
 	ln, err := a.cfg.ListenHTTP()
+	if ln != nil && self.NoStore && isShardPort(ln.Addr(), self.Addr) {
+		ln.Close()
+		err = fmt.Errorf("the shard needs the port of --http %s", a.cfg.HTTP)
+	}
 	switch {
 	case err != nil && self.NoStore: // Releases up to 0.11.0 ignore the address there, so it must not prevent a start.
 		a.logger.Warn("cannot serve health checks and metrics", "err", err)
@@ -59,6 +63,11 @@ func (a *Agent) openProbePort(self machine.Member) error {
 		a.cfg.Probes = app.ServeProbes(ln, a.cfg.Data)
 	}
 	return nil
+}
+
+func isShardPort(addr net.Addr, own machine.Addr) bool {
+	tcp, isTCP := addr.(*net.TCPAddr)
+	return isTCP && (tcp.Port == own.Port(machine.PortShard) || tcp.Port == own.Port(machine.PortShardGossip))
 }
 
 // checkPorts returns an error unless the machine can listen on all its ports at the same time.
