@@ -271,6 +271,23 @@ func removeMachine(c *cli.Context, machines *admin.Machines) error {
 	return err
 }
 
+// describeRemoval returns the progress of a removal, with advice if it waits for a machine that is down.
+func describeRemoval(leaver machine.Status, all []machine.Status) string {
+	progress := "moving replicas: " + count(leaver.Replicas, "replica") + " left on " + leaver.Name
+	if leaver.Detail != "" {
+		progress += "; " + leaver.Detail
+	}
+	down := slices.IndexFunc(all, func(m machine.Status) bool { return m.Store && m.State == machine.StateDown })
+	if down < 0 {
+		return progress
+	}
+	advice := "remove it too if enough remain, or replace it with px up --join TOKEN --replaces NAME"
+	if all[down].Name == leaver.Name {
+		advice = "or repeat this command to continue without it"
+	}
+	return fmt.Sprintf("%s; waiting for machine %s, which is down (start that machine, %s)", progress, all[down].Name, advice)
+}
+
 // awaitRemoval prints the progress of a removal until the machine is no longer listed.
 func awaitRemoval(ctx context.Context, machines *admin.Machines, name string) error {
 	for printed := ""; ; {
@@ -282,13 +299,7 @@ func awaitRemoval(ctx context.Context, machines *admin.Machines, name string) er
 		if i < 0 {
 			return nil
 		}
-		progress := "moving replicas: " + count(overview.Machines[i].Replicas, "replica") + " left on " + name
-		if detail := overview.Machines[i].Detail; detail != "" {
-			progress += "; " + detail
-		}
-		if down := slices.IndexFunc(overview.Machines, func(m machine.Status) bool { return m.Store && m.State == machine.StateDown }); down >= 0 {
-			progress += "; waiting for machine " + overview.Machines[down].Name + ", which is down (start that machine, or replace it with px up --join TOKEN --replaces NAME)"
-		}
+		progress := describeRemoval(overview.Machines[i], overview.Machines)
 		if progress != printed && overview.Streams > 0 {
 			fmt.Fprintln(os.Stderr, "px:", markup.Clean(progress))
 			printed = progress

@@ -49,3 +49,22 @@ func TestMachineListAdviceForFiveMachines(t *testing.T) {
 		}
 	}
 }
+
+func TestStalledRemovalNamesTheSimplestRemedy(t *testing.T) {
+	for down, want := range map[string]string{
+		"":       "moving replicas: 2 replicas left on leaver",
+		"leaver": "leaver, which is down (start that machine, or repeat this command to continue without it)",
+		"other":  "other, which is down (start that machine, remove it too if enough remain, or replace it with",
+	} {
+		machines := []machine.Status{{Name: "other", Store: true}, {Name: "leaver", Store: true, Replicas: 2}}
+		for i := range machines {
+			if machines[i].Name == down {
+				machines[i].State = machine.StateDown
+			}
+		}
+		got := describeRemoval(machines[1], machines)
+		if !strings.Contains(got, want) || strings.Contains(got, "waiting") != (down != "") {
+			t.Errorf("with %q down: got %q, want %q", down, got, want)
+		}
+	}
+}
