@@ -253,6 +253,9 @@ func (o *help) draw(f *view.Frame, bound bindings, w, h int) {
 	typed, at := visibleInputText(o.query, max(1, w-x))
 	f.Canvas.Put(x, 0, w-x, f.Theme.Plain, typed)
 	f.Canvas.ShowCursor(min(x+at, w-1), 0)
+	if len(blocks) == 0 {
+		f.Canvas.Put(2, 1, w-2, f.Theme.Plain, "No key or command matches")
+	}
 	hint := "Type to search · Esc closes"
 	if height > rows {
 		hint += " · ↑ ↓ scroll"

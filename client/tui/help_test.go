@@ -104,6 +104,7 @@ func TestHelpIsForANewcomerFirst(t *testing.T) {
 		"?switch":          {"Alt-K", "Ctrl-N", "/join"},
 		"/help schedule\n": {"/schedule tomorrow 9am: Hello", "/schedule move 7", "/schedule cancel 7"},
 		"/help admin\n":    {"/admin members", "/admin block NAME"},
+		"/help zzzz\n":     {"No key or command matches"},
 	} {
 		a, s := newTestApp(t, 80, 24, chatState())
 		defer s.Fini()
