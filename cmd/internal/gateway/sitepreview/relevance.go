@@ -21,7 +21,7 @@ var (
 
 	titleSeparator   = regexp.MustCompile(`(^|\s)[-–—·•|](\s|$)`)
 	placeholderTitle = regexp.MustCompile(`(?i)^((log|sign)[ -]?[io]n( to \S+( \S+)?)?|redirect(ing( to .*)?)?|loading|` +
-		`just a moment|please wait|(page )?not found)[.…! ]*$`)
+		`just a moment|please wait|(404:? )?(page )?not found)[.…! ]*$`)
 	// applicationName matches products that may run on any host, and set a page's title only with a script.
 	applicationName = regexp.MustCompile(
 		`(?i)^(confluence|element|gitea|gitlab|grafana|jenkins|jira|kibana|mattermost|notion|outline|sentry|youtrack)$`)

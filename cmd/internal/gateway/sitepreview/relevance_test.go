@@ -55,6 +55,8 @@ func TestTitleMustDescribeThePage(t *testing.T) {
 		{title: "Redirecting to the new page"},
 		{title: "Just a moment…"},
 		{title: "Loading | Acme"},
+		{title: "404 Not Found"},
+		{title: "404: Page not found"},
 		{title: "Sign in · Acme"},
 		{title: "Acme - Log in to continue"},
 		{title: "Public"},
