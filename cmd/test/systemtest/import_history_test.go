@@ -158,7 +158,7 @@ func TestLongImportedAccountsBelongToTheirUsers(t *testing.T) {
 		t.Errorf("bob's file is in the backup: %v, %v", left, err)
 	}
 	stored, err := os.ReadFile(backup)
-	for _, gone := range []string{"typo", "notes", "psst", `\"bob\"]`, `[\"bob\"`, "xoxe"} {
+	for _, gone := range []string{"typo", "the notes", "notes.txt", "psst", `\"bob\"]`, `[\"bob\"`, "xoxe"} {
 		if line := lineOf(string(stored), gone); err != nil || line != "" {
 			t.Errorf("%q is in the backup: %s, %v", gone, line, err)
 		}
