@@ -124,6 +124,7 @@ func forNewcomersFirst(entries []helpEntry) (sorted []helpEntry) {
 	move := func(heading string, ids ...string) {
 		for _, id := range ids {
 			if i := slices.IndexFunc(entries, func(e helpEntry) bool { return e.id == id }); i >= 0 {
+				entries[i].keywords += " " + entries[i].heading // A search for its former group still finds the entry.
 				entries[i].heading = heading
 				sorted = append(sorted, entries[i])
 				entries = slices.Delete(entries, i, i+1)
@@ -144,13 +145,23 @@ func forNewcomersFirst(entries []helpEntry) (sorted []helpEntry) {
 	return append(sorted, moderation...)
 }
 
+// namedCommandFirst moves the command whose name or alias is the query to the start.
+func namedCommandFirst(entries []helpEntry, query string) []helpEntry {
+	command, isCommand := syntax.Lookup(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(query)), "/"))
+	i := slices.IndexFunc(entries, func(e helpEntry) bool { return e.id == "/"+command.Name })
+	if !isCommand || i < 0 {
+		return entries
+	}
+	return slices.Concat(entries[i:i+1], entries[:i], entries[i+1:])
+}
+
 // helpBlocks lays out the help as one block of rows per group. With a query, it lists all matching entries with their
 // full usage. Without one, it omits line-editing keys and commands that duplicate a key.
 func helpBlocks(entries []helpEntry, query string, width int) (blocks [][]string) {
 	column, purpose, searched := helpColumn, "", strings.TrimSpace(query) != ""
 	said := map[string]bool{}
 	if searched {
-		column = helpSearchColumn
+		column, entries = helpSearchColumn, namedCommandFirst(entries, query)
 	}
 	for _, e := range entries {
 		isOmitted := !searched && (e.heading == forEditing || said[e.description])

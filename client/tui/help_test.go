@@ -104,6 +104,11 @@ func TestHelpIsForANewcomerFirst(t *testing.T) {
 		"?switch":          {"Alt-K", "Ctrl-N", "/join"},
 		"/help schedule\n": {"/schedule tomorrow 9am: Hello", "/schedule move 7", "/schedule cancel 7"},
 		"/help admin\n":    {"/admin members", "/admin block NAME"},
+		"?privacy":         {"/dm"},
+		"?history":         {"/retention"},
+		"?create channel":  {"/create"},
+		"?leave channel":   {"/leave"},
+		"?notifications":   {"/notify"},
 		"/help zzzz\n":     {"No key or command matches"},
 	} {
 		a, s := newTestApp(t, 80, 24, chatState())
@@ -113,6 +118,19 @@ func TestHelpIsForANewcomerFirst(t *testing.T) {
 		for _, want := range wanted {
 			if page := dump(s); !strings.Contains(page, want) || strings.Contains(page, "/ban") {
 				t.Errorf("%q: want %q and no /ban on the first page:\n%s", typed, want, page)
+			}
+		}
+	}
+}
+
+func TestHelpSearchPutsTheNamedCommandFirst(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
+	defer s.Fini()
+	entries := buildHelpEntries(&a.st, a.keys)
+	for _, c := range syntax.Commands() {
+		for _, name := range append([]string{c.Name}, c.Also...) {
+			if first := helpBlocks(entries, name, helpSearchWidth)[0][1]; strings.Fields(first)[0] != "/"+c.Name {
+				t.Errorf("a search for %q starts with %q, want /%s", name, first, c.Name)
 			}
 		}
 	}
