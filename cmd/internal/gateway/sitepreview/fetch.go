@@ -74,7 +74,7 @@ func (c *Cache) fetch(link web.SiteLink) (r result, err error) {
 	if page.hasPasswordField && isElsewhere(request.URL, response.Request.URL) {
 		return r, errLoginPage
 	}
-	r.preview, err = page.preview(response.Request.URL)
+	r.preview, err = page.preview(request.URL, response.Request.URL)
 	return r, err
 }
 
@@ -119,7 +119,7 @@ func (c *Cache) checkRedirect(next *http.Request, earlier []*http.Request) error
 	if len(earlier) > maxRedirects {
 		return errors.New("too many redirects")
 	}
-	if isLoginRedirect(earlier[0].URL, next.URL) {
+	if isLoginRedirect(earlier[0].URL, next.URL, next.Response.StatusCode) {
 		return errLoginPage
 	}
 	if err := c.checkLink(next.URL.String()); err != nil {

@@ -33,10 +33,11 @@ type metadata struct {
 	hasPasswordField bool
 }
 
-// preview returns the preview of the page at a URL. It prefers the texts that are meant for previews.
-func (m metadata) preview(link *url.URL) (web.SitePreview, error) {
+// preview returns the preview of the page at target, to which a link has led. It prefers the texts that are meant for
+// previews.
+func (m metadata) preview(link, target *url.URL) (web.SitePreview, error) {
 	titles := []string{m.meta["og:title"], m.meta["twitter:title"], m.title}
-	best := slices.IndexFunc(titles, func(title string) bool { return describesPage(title, link, m.meta) })
+	best := slices.IndexFunc(titles, func(title string) bool { return m.describesPage(title, link, target) })
 	switch {
 	case cmp.Or(titles...) == "":
 		return web.SitePreview{}, fmt.Errorf("the page has no title in its first %d MiB", maxPageBytes>>20)

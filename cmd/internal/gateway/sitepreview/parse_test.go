@@ -34,7 +34,8 @@ var parseCases = []struct{ page, charset, title, description string }{
 }
 
 func parse(page []byte, contentType string) (web.SitePreview, error) {
-	return readMetadata(decode(page, contentType)).preview(&url.URL{Host: "public.test"})
+	link := &url.URL{Host: "public.test"}
+	return readMetadata(decode(page, contentType)).preview(link, link)
 }
 
 func TestParse(t *testing.T) {

@@ -2,6 +2,7 @@ package sitepreview
 
 import (
 	"errors"
+	"net/http"
 	"net/url"
 	"path"
 	"regexp"
@@ -20,6 +21,7 @@ var (
 		`(?i)(^|&)(back_url|continue|next|os_destination|redirect_?(to|ur[il])|return_?(to|url)|samlrequest)=`)
 
 	titleSeparator   = regexp.MustCompile(`(^|\s)[-–—·•|](\s|$)`)
+	punctuation      = regexp.MustCompile(`[\pP\s]`)
 	placeholderTitle = regexp.MustCompile(`(?i)^((log|sign)[ -]?[io]n( to \S+( \S+)?)?|redirect(ing( to .*)?)?|loading|` +
 		`just a moment|please wait|(404:? )?(page )?not found)[.…! ]*$`)
 	// applicationName matches products that may run on any host, and set a page's title only with a script.
@@ -33,27 +35,41 @@ func isElsewhere(link, target *url.URL) bool {
 }
 
 // isLoginRedirect reports whether the target of a redirect is named like a login page, or is told where to return to.
-func isLoginRedirect(link, target *url.URL) bool {
-	isNamedSo := loginPath.MatchString(target.Path) && isElsewhere(link, target)
+// After a permanent redirect, the name is no evidence: an article about logins may have moved there.
+func isLoginRedirect(link, target *url.URL, status int) bool {
+	hasMoved := status == http.StatusMovedPermanently || status == http.StatusPermanentRedirect
+	isNamedSo := loginPath.MatchString(target.Path) && isElsewhere(link, target) && !hasMoved
 	leadsBack := loginQuery.MatchString(target.RawQuery) && !loginQuery.MatchString(link.RawQuery)
 	return isNamedSo || leadsBack
 }
 
-// describesPage reports whether a title is more than the site's name, and no placeholder. A placeholder that the link
-// itself names, as in /wiki/Login, is the page's subject.
-func describesPage(title string, link *url.URL, meta map[string]string) bool {
-	host := strings.TrimPrefix(strings.ToLower(link.Hostname()), "www.")
-	siteNames := append(strings.Split(host, "."), host, "www."+host, meta["og:site_name"], meta["application-name"])
+// describesPage reports whether a title is more than the site's name, and no placeholder. The posted link has led to the
+// page at target.
+func (m metadata) describesPage(title string, link, target *url.URL) bool {
+	host := strings.TrimPrefix(strings.ToLower(target.Hostname()), "www.")
+	siteNames := append(strings.Split(host, "."), host, "www."+host, m.meta["og:site_name"], m.meta["application-name"])
+	parts := titleSeparator.Split(title, -1)
+	// A placeholder comes with the site's name at most. In an article or a longer title, such as "Page not found · Issue
+	// #12 · acme/app", the same words are the subject.
+	isDocument := (len(parts) > 2 || m.meta["og:type"] == "article") && !m.hasPasswordField
 	hasSubject := false
-	for _, part := range titleSeparator.Split(title, -1) {
-		isPart := func(name string) bool { return strings.EqualFold(name, part) }
-		if placeholderTitle.MatchString(part) && !slices.ContainsFunc(strings.Split(link.Path, "/"), isPart) {
+	for _, part := range parts {
+		if placeholderTitle.MatchString(part) && !isDocument && !isNamedByLink(part, link) {
 			return false
 		}
+		isPart := func(name string) bool { return strings.EqualFold(name, part) }
 		namesSite := slices.ContainsFunc(siteNames, isPart) || applicationName.MatchString(title)
 		if part != "" && !namesSite {
 			hasSubject = true
 		}
 	}
 	return hasSubject
+}
+
+// isNamedByLink reports whether a segment of the link's path spells the words, as /wiki/Not_Found does for "Not found".
+func isNamedByLink(words string, link *url.URL) bool {
+	segments := strings.Split(strings.TrimSuffix(link.Path, path.Ext(link.Path)), "/")
+	return slices.ContainsFunc(segments, func(segment string) bool {
+		return strings.EqualFold(punctuation.ReplaceAllString(segment, ""), punctuation.ReplaceAllString(words, ""))
+	})
 }

@@ -1,6 +1,7 @@
 package sitepreview
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,10 @@ import (
 
 func TestRedirectToALoginPageGivesNoPreview(t *testing.T) {
 	const form = `<form><input type=PASSWORD></form>`
-	for _, c := range []struct{ from, to, body, want string }{
+	for _, c := range []struct {
+		from, to, body, want string
+		status               int
+	}{
 		{from: "/team/app/1", to: "/users/sign_in"},
 		{from: "/team/login/1", to: "/user/login/"},
 		{from: "/browse/A-1", to: "/login.jsp?permissionViolation=true"},
@@ -30,11 +34,14 @@ func TestRedirectToALoginPageGivesNoPreview(t *testing.T) {
 		{from: "/d/1", to: "/d/1/", body: form, want: "Hello"},
 		{from: "/d/1", to: "/d/1/login-fails", want: "Hello"},
 		{from: "/docs/login", to: "/en/docs/login/", want: "Hello"},
+		{from: "/old", to: "/docs/login", status: http.StatusMovedPermanently, want: "Hello"},
+		{from: "/old", to: "/login", status: http.StatusMovedPermanently, body: form},
+		{from: "/old", to: "/login?next=/old", status: http.StatusPermanentRedirect},
 		{from: "/old", to: "/new?from=/old", want: "Hello"},
 	} {
 		page := func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == c.from {
-				http.Redirect(w, r, c.to, http.StatusFound)
+				http.Redirect(w, r, c.to, cmp.Or(c.status, http.StatusFound))
 				return
 			}
 			io.WriteString(w, "<title>Hello</title>"+c.body)
@@ -50,6 +57,7 @@ func TestRedirectToALoginPageGivesNoPreview(t *testing.T) {
 
 func TestTitleMustDescribeThePage(t *testing.T) {
 	const siteName = `<meta property="og:site_name" content="Acme Wiki">`
+	const article = `<meta property="og:type" content="article">`
 	for _, c := range []struct{ path, title, head, want string }{
 		{title: "Redirecting..."},
 		{title: "Redirecting to the new page"},
@@ -72,6 +80,13 @@ func TestTitleMustDescribeThePage(t *testing.T) {
 		{title: "Login fails · Public", want: "Login fails · Public"},
 		{title: "Redirecting output in a shell", want: "Redirecting output in a shell"},
 		{path: "wiki/Login", title: "Login - Public", want: "Login - Public"},
+		{path: "wiki/404_Not_Found", title: "404 Not Found - Public", want: "404 Not Found - Public"},
+		{path: "songs/just-a-moment.html", title: "Just a Moment - Nas", want: "Just a Moment - Nas"},
+		{path: "issues/login-fails", title: "Login - Public"},
+		{title: "Page not found · Issue #12 · acme/app", want: "Page not found · Issue #12 · acme/app"},
+		{title: "Not found | Design system", head: article, want: "Not found | Design system"},
+		{title: "Log in - Wiki - Acme", head: article + `<input type=password>`},
+		{title: "Acme Wiki", head: article + siteName},
 		{title: "🎉", want: "🎉"},
 	} {
 		page := func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, "<title>%s</title>%s", c.title, c.head) }
@@ -79,6 +94,19 @@ func TestTitleMustDescribeThePage(t *testing.T) {
 			n.expect("http://public.test/"+c.path+"?"+url.QueryEscape(c.title), web.ReachPublic, c.want, public)
 		})
 	}
+}
+
+func TestRedirectDoesNotMakeAPlaceholderTheSubject(t *testing.T) {
+	page := func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/not-found" {
+			http.Redirect(w, r, "/not-found", http.StatusFound)
+			return
+		}
+		io.WriteString(w, "<title>Not found</title>")
+	}
+	withNetwork(t, page, func(n *fakeNetwork) {
+		n.expect("http://public.test/plan", web.ReachPublic, "", public+" "+public)
+	})
 }
 
 func TestPageIsReadUntilItsTags(t *testing.T) {
