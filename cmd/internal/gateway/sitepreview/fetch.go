@@ -71,7 +71,7 @@ func (c *Cache) fetch(link web.SiteLink) (r result, err error) {
 	if err != nil {
 		return r, err
 	}
-	if page.hasPasswordField && isElsewhere(request.URL, response.Request.URL) {
+	if page.hasPasswordField && !keepsIdentifier(request.URL, response.Request.URL) {
 		return r, errLoginPage
 	}
 	r.preview, err = page.preview(request.URL, response.Request.URL)

@@ -34,6 +34,17 @@ func isElsewhere(link, target *url.URL) bool {
 	return !strings.EqualFold(path.Base("/"+link.Path), path.Base("/"+target.Path))
 }
 
+// keepsIdentifier reports whether the target of a redirect contains the last segment of the link, as when /77 leads to
+// /threads/bread.77 or to /bug?id=77. A password field there is part of the site's header, and not a login page.
+func keepsIdentifier(link, target *url.URL) bool {
+	names := strings.FieldsFunc(target.Path, func(r rune) bool { return r == '/' || r == '.' })
+	for _, values := range target.Query() {
+		names = append(names, values...)
+	}
+	identifier := path.Base("/" + link.Path)
+	return !isElsewhere(link, target) || (identifier != "/" && slices.Contains(names, identifier))
+}
+
 // isLoginRedirect reports whether the target of a redirect is named like a login page, or is told where to return to.
 // After a permanent redirect, the name is no evidence: an article about logins may have moved there.
 func isLoginRedirect(link, target *url.URL, status int) bool {
