@@ -3,7 +3,7 @@ package app
 import "runtime/debug"
 
 // Release is the number of the release that this source leads to. scripts/package reads this line.
-const Release = "0.12.0"
+const Release = "0.13.0"
 
 // Revision returns the commit from which this program was built, or "" if it is unknown, and whether the checkout had
 // uncommitted changes.

@@ -12,6 +12,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -52,6 +54,7 @@ func checkDataOfReleases(t *testing.T, releases ...released.Release) {
 
 		"0.10.0": {checkBucketAndPoll, checkBucketAndPollOnThreeMachines},
 		"0.11.0": {checkScheduleAndSection, checkScheduleAndSectionOnThreeMachines},
+		"0.12.0": {checkWaitingEditAndMessages},
 	}
 	for _, r := range releases {
 		if checks[r.Number] == nil {
@@ -578,4 +581,39 @@ func (d *releaseData) expectScheduleAndSection() (lists string) {
 	d.contains("/schedule and the room", lists+d.expect(tail), "a scheduled greeting")
 	d.expect("send --user ada --room general --timeout 60s --json again", `"seq"`)
 	return lists
+}
+
+// checkWaitingEditAndMessages checks a killed server, and a terminal client that quit offline with a waiting edit, two
+// waiting messages and a draft. The archive has a home directory for each user.
+func checkWaitingEditAndMessages(d *releaseData) {
+	term := newTerminal(d)
+	if err := os.Rename(filepath.Join(d.dir, "ada"), filepath.Join(d.dir, "client")); err != nil {
+		d.Fatal(err)
+	}
+	d.up("8080", "")
+	const tail = "tail --user ada --no-follow --room general"
+	d.expect(tail, "a posted message", "a typo", "!waiting message")
+	if file := d.expect("get --user ada general 2"); len(file) != 3000 {
+		d.Errorf("the file has %d bytes, want 3000", len(file))
+	}
+	d.expect("tail --user ada --no-follow --room ada+bob", "a direct message")
+
+	term.env = d.environment("home")
+	term.client("ada", 120, 40, "--user", "ada", "--room", "general").seeText("a draft")
+	var room string
+	await(d.T, "the waiting edit and messages", func() bool {
+		room = d.expect(tail)
+		return strings.Contains(room, "a corrected message") && strings.Contains(room, "the second waiting message")
+	})
+	d.contains("the room", room, "!a typo", "!a draft")
+	sent := regexp.MustCompile(`the \w+ waiting message`).FindAllString(room, -1)
+	if want := []string{"the first waiting message", "the second waiting message"}; !slices.Equal(sent, want) {
+		d.Errorf("the room has %q, want %q", sent, want)
+	}
+
+	client := d.command("home", "client --plain --user ada --room general")
+	client.Stdin = strings.NewReader("/schedule\n")
+	out, errs, _ := runCommand(client)
+	// Once its time has passed, the message may be in the room instead.
+	d.contains("/schedule and the room", out+errs+d.expect(tail), "a scheduled greeting")
 }
