@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/comms"
 )
@@ -41,6 +42,9 @@ func (c *commands) Set(args string) bool {
 		}
 		if c.session != nil && c.session.Own() {
 			return c.setQuietHours(value)
+		}
+		if value != "" && c.Location() == timetext.UnknownZone() {
+			return c.refuse("%v", timetext.ErrNoZone)
 		}
 	}
 	return c.setConfigured(name, value)

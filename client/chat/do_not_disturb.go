@@ -1,10 +1,12 @@
 package chat
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
 
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/dnd"
@@ -63,7 +65,7 @@ func (c *core) SilencedUntil(clock string) string {
 
 // describeSilence returns the notice that reports whether do not disturb is on.
 func (c *core) describeSilence() string {
-	switch until := c.SilencedUntil(c.ClockLayout()); {
+	switch until := c.SilencedUntil(command.WithZone(c.ClockLayout())); {
 	case until == "":
 		return "do not disturb is off"
 	case c.DoNotDisturb().IsPaused(c.opts.Now()):
@@ -83,6 +85,8 @@ func (c *commands) Pause(args string) bool {
 		return true
 	case err == nil && !end.After(now.AddDate(0, 0, maxPauseDays)):
 		fact.Value = strconv.FormatInt(end.UnixMilli(), 10)
+	case errors.Is(err, timetext.ErrNoZone):
+		return c.refuse("%v", err)
 	case args != "off":
 		return c.refuse("usage: /dnd 30m, 7d, 3pm, tomorrow or off; /set quiet 22:00-07:00 sets daily hours")
 	}
@@ -104,7 +108,7 @@ func (c *commands) setQuietHours(value string) bool {
 		}
 		zone := c.ZoneName()
 		if zone == "" {
-			return c.refuse("cannot find the name of this device's time zone; set one first, as in /set timezone Europe/Berlin")
+			return c.refuse("%v", timetext.ErrNoZone)
 		}
 		fact.Value = hours.String() + " " + zone
 		notice = fmt.Sprintf("quiet hours are %s (%s)", hours, zone)

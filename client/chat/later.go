@@ -36,7 +36,7 @@ func (c *commands) Keep(entry later.Entry, when string) bool {
 }
 
 func (c *core) reminderNotice(due time.Time) string {
-	return "reminder set for " + command.FormatDue(due, c.inUserZone(c.opts.Now()), c.ClockLayout())
+	return "reminder set for " + command.FormatDue(due, c.inUserZone(c.opts.Now()), command.WithZone(c.ClockLayout()))
 }
 
 // canChangeLater reports whether the user has a connection and an account, and otherwise shows what is missing.

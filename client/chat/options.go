@@ -60,7 +60,7 @@ type Options struct {
 	// Ping returns once the remote device has received everything that was sent to it. It runs in its own goroutine,
 	// and must return an error when the connection ends. If it is nil, displayed messages count as read at once.
 	Ping func() error
-	TZ   string // the remote device's time zone; empty: that of this machine
+	TZ   string // the remote device's time zone; empty if it is unknown
 
 	// Profiles is a cache that the controllers of a gateway share. If it is nil, each login has its own.
 	Profiles *people.Cache

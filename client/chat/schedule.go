@@ -52,7 +52,7 @@ func (sc Scheduler) now() time.Time { return sc.State.Now.Add(sc.State.ClockOffs
 func (sc Scheduler) entered() time.Time { return cmp.Or(sc.Entered, sc.now()).In(sc.Zone) }
 
 func (sc Scheduler) formatDue(due time.Time) string {
-	return command.FormatDue(due, sc.now(), sc.Clock)
+	return command.FormatDue(due, sc.now(), command.WithZone(sc.Clock))
 }
 
 // Request returns the request that runs a line.

@@ -49,7 +49,7 @@ func (c *Controller) ScheduledRows(clock string) (rows []ScheduledRow) {
 	known := c.listed
 	c.listed = listedMessages{}
 	for _, entry := range c.st.Personal.Scheduled() {
-		row := ScheduledRow{Entry: entry, Status: c.st.DescribeScheduled(entry, c.DueFormat(clock+" MST"))}
+		row := ScheduledRow{Entry: entry, Status: c.st.DescribeScheduled(entry, c.DueFormat(command.WithZone(clock)))}
 		if note := c.list(known, state.MessageLink{Room: entry.Notes, Seq: entry.Seq}); note.isLoaded {
 			reminder, _ := entry.Reminder(time.Time{})
 			rec := state.KeptMessage(reminder, note.record)

@@ -6,32 +6,40 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/zones"
 )
 
-// AccountZone returns the time zone of the session's account. It returns nil if none is set or it cannot be read.
-func AccountZone(ctx context.Context, s *client.Session) *time.Location {
+// AccountZone returns the name of the time zone of the session's account, or "" if none is set.
+func AccountZone(ctx context.Context, s *client.Session) (string, error) {
 	if !s.Own() {
-		return nil
+		return "", nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 	defer cancel()
 	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
 	if err != nil {
-		return nil
+		return "", err
 	}
 	for _, fact := range facts {
 		if fact.Key == comms.FactTimeZone {
-			return zones.Load(fact.Value)
+			return fact.Value, nil
 		}
 	}
-	return nil
+	return "", nil
+}
+
+// LoadZone returns the zone that an account, a browser or the variable TZ names. It returns timetext.UnknownZone if the
+// name is empty or unknown.
+func LoadZone(name string) *time.Location {
+	return cmp.Or(zones.Load(strings.TrimPrefix(name, ":")), timetext.UnknownZone())
 }
 
 // SystemZoneEvery is the minimum interval between reads of the system's zone file.
@@ -43,22 +51,26 @@ type SystemZone struct {
 	file   string // path of the zone file; empty if TZ names a zone, which cannot change
 	readAt time.Time
 	data   []byte         // content of file at the last read
-	zone   *time.Location // the reloaded zone; nil (use time.Local) until the file has changed
+	zone   *time.Location // replaces time.Local after the file has changed, or if the zone is unknown
 }
 
-// NewSystemZone starts following the zone file that the variable TZ selects.
+// NewSystemZone starts following the zone file that the variable TZ selects. If TZ or the file is invalid, the zone
+// is unknown, whereas the time package would use UTC.
 func NewSystemZone() SystemZone {
 	var z SystemZone
 	switch tz, isSet := os.LookupEnv("TZ"); {
+	case !isSet && runtime.GOOS == "windows": // The time package reads the registry.
+		return z
 	case !isSet:
 		z.file = "/etc/localtime"
 	case strings.HasPrefix(strings.TrimPrefix(tz, ":"), "/"):
 		z.file = strings.TrimPrefix(tz, ":")
-	default:
+	case LoadZone(tz) != timetext.UnknownZone():
 		return z
 	}
-	if data, err := os.ReadFile(z.file); err == nil {
-		z.data = data
+	z.data, _ = os.ReadFile(z.file) // Without a file, the data is invalid.
+	if _, err := time.LoadLocationFromTZData("Local", z.data); err != nil {
+		z.zone = timetext.UnknownZone()
 	}
 	return z
 }
@@ -81,7 +93,7 @@ const zoneOff = "off"
 
 // DescribeZone returns the line with which /set lists the time zone.
 func DescribeZone(name string) string {
-	return "/set timezone " + cmp.Or(name, zoneOff) + " · your account's time zone, such as Europe/Berlin; off uses the zone of this device or SSH gateway"
+	return "/set timezone " + cmp.Or(name, zoneOff) + " · your account's time zone, such as Europe/Berlin; off uses the zone of this device"
 }
 
 // ZoneFact returns the account setting (fact) that "/set timezone VALUE" stores.
@@ -113,32 +125,35 @@ func StoreZone(ctx context.Context, s *client.Session, fact comms.Fact) (notice 
 // zoneCache caches the time zones of a Controller.
 type zoneCache struct {
 	name    string         // name of the account's zone
-	account *time.Location // the account's time zone; nil if none is set or its name is unknown
+	account *time.Location // the zone of that name
 	remote  *time.Location // zone of the remote device; nil until first used
 	system  SystemZone
 }
 
-// Location returns the zone in which times are shown.
+// Location returns the zone in which times are shown and entered. It may be timetext.UnknownZone.
 func (c *core) Location() *time.Location {
 	z := &c.zones
 	if name := c.st.Personal.TimeZone(); name != z.name {
-		z.name, z.account = name, zones.Load(name)
+		z.name, z.account = name, LoadZone(name)
 	}
 	switch {
-	case z.account != nil:
+	case z.name != "":
 		return z.account
 	case c.opts.Remote:
 		if z.remote == nil {
-			z.remote = cmp.Or(zones.Load(strings.TrimPrefix(c.opts.TZ, ":")), time.Local)
+			z.remote = LoadZone(c.opts.TZ)
 		}
 		return z.remote
 	}
 	return z.system.Location()
 }
 
-// ZoneName returns the IANA name of the zone in which times are shown, or "" if the system does not reveal it.
+// ZoneName returns the IANA name of the user's zone, or "" if the zone or its name is unknown.
 func (c *core) ZoneName() string {
 	zone := c.Location()
+	if zone == timetext.UnknownZone() {
+		return ""
+	}
 	if zones.Load(zone.String()) != nil {
 		return zone.String()
 	}

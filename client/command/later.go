@@ -36,6 +36,8 @@ func (r Resolver) resolveLater(line syntax.Parsed, sight pending.Sight) (intent 
 		intent.Does = "Mark as done:" + intent.Does
 	case errors.Is(err, timetext.ErrSyntax) && line.Command == "remind":
 		return refusal("use a time such as 2h or 3pm, or a text too: /remind me to call Bob at 3pm")
+	case errors.Is(err, timetext.ErrNoZone):
+		intent.Does = err.Error() // Run rejects the line, which then stays in the input.
 	case err != nil:
 		return refusal("%v", err)
 	default:
@@ -136,6 +138,9 @@ func runRemind(s Screen, args string) bool {
 	}
 	return s.Remind(note)
 }
+
+// WithZone adds the time zone to the layout of a time of day. Confirmations use it, so that a wrong zone is noticed.
+func WithZone(clock string) string { return clock + " MST" }
 
 // FormatDue formats the time of a reminder in the location of now. clock is the layout of a time of day.
 func FormatDue(due, now time.Time, clock string) string {

@@ -101,7 +101,7 @@ func runStatus(s Screen, args string) bool {
 		s.Say("you have no status; /status at lunch until 1pm sets one")
 		return true
 	case args == "":
-		s.Say("your status is: %s", DescribeStatus(current, now, s.ClockLayout()))
+		s.Say("your status is: %s", DescribeStatus(current, now, WithZone(s.ClockLayout())))
 		return true
 	}
 	status, err := parseStatus(args, now)
@@ -110,7 +110,7 @@ func runStatus(s Screen, args string) bool {
 		return false
 	}
 	fact := comms.Fact{Key: profiletext.StatusKey, Value: status.Value()}
-	return setProfileDetail(s, fact, "your status is: "+DescribeStatus(status, now, s.ClockLayout()))
+	return setProfileDetail(s, fact, "your status is: "+DescribeStatus(status, now, WithZone(s.ClockLayout())))
 }
 
 // setJob implements /profile job.
@@ -131,7 +131,7 @@ func shareLocalTime(p Program, shares bool) bool {
 		zone = screen.ZoneName()
 	}
 	if zone == "" {
-		p.Say("your time zone is unknown; set it first, as in /set timezone Europe/Berlin")
+		p.Say("%v", timetext.ErrNoZone)
 		return false
 	}
 	return setProfileDetail(p, comms.Fact{Key: profiletext.ZoneKey, Value: zone}, "other users see your local time in "+zone)

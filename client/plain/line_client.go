@@ -154,6 +154,7 @@ type lineClient struct {
 	follower     follow.Follower
 	problems     chat.ProblemChecks
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
+	zoneFailed   bool // the last request for that zone has failed
 
 	question          pending.Intent              // the line that waits for an answer, if it has options
 	held              []string                    // the lines that wait behind it

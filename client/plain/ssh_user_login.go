@@ -15,7 +15,6 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/zones"
 )
 
 // remoteBacklog is how many earlier records line mode prints when a remote user opens a room.
@@ -47,7 +46,7 @@ func RunRemote(ctx context.Context, opts RemoteOptions) error {
 	defer s.Close()
 	notice("you are " + s.User() + ", in line mode; /help lists the commands")
 	return Run(ctx, Options{
-		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: zones.Load(strings.TrimPrefix(opts.TZ, ":")),
+		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: chat.LoadZone(opts.TZ),
 		DisplayNames: true, Backlog: remoteBacklog, RegisterHint: "an SSH key", SSH: opts.SSH,
 		AccessInstructions: access.New(access.Config{Remote: true, SSH: opts.SSH}, nil).Instructions(),
 	})

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/zones"
 )
 
 // Set shows or changes the time zone, which is the only setting of line mode.
@@ -48,17 +48,24 @@ func (p *lineClient) withZone(then func()) {
 		return
 	}
 	p.request(func(ctx context.Context) func() {
-		zone := chat.AccountZone(ctx, p.Session)
+		name, err := chat.AccountZone(ctx, p.Session)
 		return func() {
-			if p.zoneKnown = true; zone != nil {
-				p.st = p.st.WithFact(comms.Fact{Key: comms.FactTimeZone, Value: zone.String()})
+			p.zoneKnown, p.zoneFailed = err == nil, err != nil
+			if name != "" {
+				p.st = p.st.WithFact(comms.Fact{Key: comms.FactTimeZone, Value: name})
 			}
 			then()
 		}
 	})
 }
 
-// location returns the zone in which times are printed.
+// location returns the zone in which times are printed and entered. It may be timetext.UnknownZone.
 func (p *lineClient) location() *time.Location {
-	return cmp.Or(zones.Load(p.st.Personal.TimeZone()), p.Zone, p.systemZone.Location())
+	switch name := p.st.Personal.TimeZone(); {
+	case name != "":
+		return chat.LoadZone(name)
+	case p.zoneFailed && !p.zoneKnown && !p.st.Personal.Known: // The account may have another zone than the device.
+		return timetext.UnknownZone()
+	}
+	return cmp.Or(p.Zone, p.systemZone.Location())
 }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"time"
 
 	"positivity-exchange/client/access"
@@ -14,7 +13,7 @@ import (
 
 // schedulePanel is the data of the dialog.
 type schedulePanel struct {
-	Room, Zone string
+	Room, Zone string // Zone is empty if it is unknown
 	Presets    []schedulePreset
 	Default    time.Time // the form's initial value
 	Rows       []scheduledRow
@@ -38,7 +37,7 @@ func (s *session) schedulePanel() schedulePanel {
 	now := s.st.Now.Add(s.st.ClockOffset).In(s.chat.Location())
 	panel := schedulePanel{
 		Room:    s.st.MarkedLabel(s.st.Active),
-		Zone:    cmp.Or(s.chat.ZoneName(), now.Format("MST")),
+		Zone:    s.chat.ZoneName(),
 		Presets: s.schedulePresets(now),
 		Default: time.Date(now.Year(), now.Month(), now.Day(), now.Hour()+1, 0, 0, 0, now.Location()),
 	}

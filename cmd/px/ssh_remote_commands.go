@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/resources/zones"
 )
 
 // remoteUser is an SSH user who runs px send, get, tail, search or rooms inside the gateway process, as in "ssh
@@ -151,7 +152,8 @@ func (v *remoteUser) connect(ctx context.Context, c *cli.Context, opts client.Op
 		fmt.Fprintf(v.errs, "px: %s is logged in as a guest: %v\n", v.user, s.WhyGuest())
 	}
 	if err == nil && (c.Command.Name == "tail" || c.Command.Name == "search") { // Only tail and search print times, so only they need the user's time zone.
-		v.zone = cmp.Or(chat.AccountZone(ctx, s), v.zone)
+		name, _ := chat.AccountZone(ctx, s) // After an error, times are printed in the zone of TZ.
+		v.zone = cmp.Or(zones.Load(name), v.zone)
 	}
 	return s, err
 }

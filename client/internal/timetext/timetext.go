@@ -7,14 +7,24 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
 // morning is the hour of a future time that names only a day.
 const morning = 9
 
+// UnknownZone returns the location of a user whose time zone is unknown. It displays times like time.Local, but is a copy,
+// so that it differs from every zone that a user can have.
+var UnknownZone = sync.OnceValue(func() *time.Location {
+	_ = time.Local.String() // The time package loads the zone at its first use.
+	zone := *time.Local
+	return &zone
+})
+
 // Errors of Future.
 var (
+	ErrNoZone = errors.New("your time zone is unknown; set it first, as in /set timezone Europe/Berlin")
 	ErrSyntax = errors.New("use a time such as 30m, 2h, 3d, 3pm, 15:00, tomorrow, mon 9:00 or 2027-03-01")
 	errPast   = errors.New("that time has passed")
 	errFar    = errors.New("that time is more than five years ahead")
@@ -32,12 +42,17 @@ var (
 	ordinal    = regexp.MustCompile(`\b(\d\d?)(?:st|nd|rd|th)\b(?: of)?`)
 )
 
-// Future returns the time after now that text means. A weekday, or a time without a day, is its next occurrence.
+// Future returns the time after now that text means. A weekday, or a time without a day, is its next occurrence. If now
+// is in UnknownZone, Future accepts only a delay.
 func Future(text string, now time.Time) (time.Time, error) {
-	at, ok := parse(fillerWord.ReplaceAllString(normalize(text), ""), now, 1)
+	text = fillerWord.ReplaceAllString(normalize(text), "")
+	at, ok := parse(text, now, 1)
+	_, _, isDelay := parseDelay(strings.TrimPrefix(text, "in "))
 	switch {
 	case !ok:
 		return time.Time{}, ErrSyntax
+	case !isDelay && now.Location() == UnknownZone():
+		return time.Time{}, ErrNoZone
 	case !at.After(now):
 		return time.Time{}, errPast
 	case at.After(now.AddDate(5, 0, 0)):
@@ -47,6 +62,7 @@ func Future(text string, now time.Time) (time.Time, error) {
 }
 
 // Past is like Future, but looks back, and a day means its start. A text such as "tomorrow" still yields a later time.
+// Past also works in UnknownZone, because it refers to the timestamps that the user sees.
 func Past(text string, now time.Time) (time.Time, bool) {
 	return parse(strings.TrimSuffix(normalize(text), " ago"), now, -1)
 }

@@ -108,6 +108,23 @@ func TestPast(t *testing.T) {
 	}
 }
 
+func TestOnlyDelaysWorkWithoutAZone(t *testing.T) {
+	now := time.Date(2027, 3, 27, 14, 30, 0, 0, time.UTC).In(UnknownZone())
+	parsers := map[string]func(string, time.Time) (time.Time, error){"Future": Future, "Due": Due}
+	for text, want := range map[string]error{
+		"2h": nil, "in 2 hours": nil, "1h 30m": nil, "3d": nil, "in 1 week": nil, "half an hour": nil,
+		"9am": ErrNoZone, "15:00": ErrNoZone, "noon": ErrNoZone, "tomorrow": ErrNoZone, "yesterday": ErrNoZone,
+		"mon": ErrNoZone, "1 April": ErrNoZone, "2027-04-01 09:00": ErrNoZone, "in 2 days at 9am": ErrNoZone,
+		"soon": ErrSyntax,
+	} {
+		for name, parse := range parsers {
+			if _, err := parse(text, now); !errors.Is(err, want) {
+				t.Errorf("%s(%q): got %v, want %v", name, text, err, want)
+			}
+		}
+	}
+}
+
 func FuzzFuture(f *testing.F) {
 	for _, text := range []string{"at 9 am on mon", "in 1d and 2.5 hrs", "next 29 feb", "2562047h 2562047h", "2027-03-01, noon"} {
 		f.Add(text)

@@ -561,7 +561,7 @@ func checkScheduleAndSectionOnThreeMachines(d *releaseData) {
 	d.upThreeMachines("127.0.32.1:8080", "--secret-file", "secret")
 	lists := d.expectScheduleAndSection()
 	if due := time.Date(2027, time.December, 20, 9, 0, 0, 0, time.UTC); time.Now().Before(due) {
-		d.contains("/schedule", lists, "2. Scheduled for", "09:00 to #general — a scheduled greeting")
+		d.contains("/schedule", lists, "2. Scheduled for", "09:00 UTC to #general — a scheduled greeting")
 	}
 }
 
