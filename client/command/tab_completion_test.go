@@ -92,3 +92,17 @@ func TestPrivateRoomCompletesToDisplayName(t *testing.T) {
 		}
 	}
 }
+
+func TestIsPlainWord(t *testing.T) {
+	s := office(t)
+	for text, want := range map[string]bool{
+		"@bo": false, "(＠bo": false, "#g": false, ":ta": false, "/jo": false, "hi @Priya S": false,
+		"@bob ask al": true, "@bob, al": true, "/dm @bob ask al": true, "/me waves at bo": true, "/dm Priya S": true,
+		"@alex m": true, "@Alex M": true,
+	} {
+		word, list := Completions(s, text)
+		if got := IsPlainWord(s, word); got != want || len(list) == 0 {
+			t.Errorf("%q with the list %q: got %v for %q, want %v and a list", text, list, got, word, want)
+		}
+	}
+}

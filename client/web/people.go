@@ -273,7 +273,7 @@ func completionsOf(st state.State, text string) *completions {
 	for i, completion := range list {
 		names[i] = oneLine(command.DescribeCompletion(st, word, completion))
 	}
-	return &completions{Text: text, Word: word, List: list, Names: names}
+	return &completions{Text: text, Word: word, List: list, Names: names, IsPlain: command.IsPlainWord(st, word)}
 }
 
 // lookUpCompletions requests the users or rooms that may complete text, and reports whether they are still pending.
@@ -284,6 +284,10 @@ func (s *session) lookUpCompletions(text string) (isPending bool) {
 	}
 	typed := command.TypedUser(text)
 	isPending = s.chat.FindTeams(typed) || isPending
+	word, _ := command.Completions(s.st, text)
+	if first, _, isDisplayName := strings.Cut(word, " "); isDisplayName && typed == "" { // first may be a username.
+		typed = command.TypedUser(first)
+	}
 	return (typed != "" && s.chat.FindPeople(typed).Pending) || isPending
 }
 

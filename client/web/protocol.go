@@ -231,4 +231,5 @@ type completions struct {
 	Names []string `json:"names"` // the display name for each entry of List, or ""
 
 	IsPartial bool `json:"isPartial"` // another list follows, which may have Word itself
+	IsPlain   bool `json:"isPlain"`   // Enter leaves Word as it is; see command.IsPlainWord
 }

@@ -45,7 +45,7 @@
 /** @typedef {{rows?: Record<string, string>, counts?: Record<string, string>, sections?: ListSection[], left?: string[]}} RoomListChange */
 /** @typedef {RoomLink & {seq: number, title: string, text: string, sound: boolean, due: number}} Alert */
 /** @typedef {{number: number, to: 'end' | 'opened' | 'unread' | 'resume' | 'show', seq: number}} ScrollRequest */
-/** @typedef {{text: string, word: string, list: string[] | null, names: string[], isPartial?: boolean}} Completions */
+/** @typedef {{text: string, word: string, list: string[] | null, names: string[], isPartial?: boolean, isPlain?: boolean}} Completions */
 /** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
 /** @typedef {{user: string, seq: number, time?: number, id?: string}} Reply */
 /** @typedef {RoomLink & {seq: number, thread?: Reply}} OpenedPlace */

@@ -11,7 +11,7 @@ import {isPlaceholder, state} from './state.js'
 const maxKnown = 8
 
 const box = $('completions')
-/** @type {{text: string, word: string, list: string[], names?: string[], isPartial?: boolean, wasListed?: boolean}} */
+/** @type {Omit<Completions, 'names'> & {list: string[], names?: string[], wasListed?: boolean}} */
 let offer = {text: '', word: '', list: []}
 let chosen = 0
 /** The user has chosen the highlighted row with the arrow keys, and has not typed since. */
@@ -42,7 +42,7 @@ export function showCompletions(completions) {
 	const list = [...new Set([...kept, ...fresh])]
 	const names = list.map(text => completions.names[fresh.indexOf(text)] ?? offer.names?.[offer.list.indexOf(text)] ?? '')
 	offer = {...completions, list, names}
-	chosen = Math.max(completions.isPartial ? -1 : 0, kept.length - 1)
+	chosen = Math.max(completions.isPartial || completions.isPlain ? -1 : 0, kept.length - 1)
 	draw()
 }
 
@@ -130,7 +130,7 @@ export function handleCompletionKey(e, enterSends) {
 	const {text, word, list} = offer
 	const isCurrent = text === beforeCursor()
 	const isListed = isExact({text, word: beforeCursor().slice(text.length - word.length), list, names: []})
-	const expectsList = !isAnswered() && awaitsList() && /[@#:＠＃]\S*$/.test(beforeCursor()) // Later words rarely have one.
+	const expectsList = !isAnswered() && awaitsList() && endsInSignedWord.test(beforeCursor()) // Later words rarely have one.
 	if (e.key === 'Escape' && (list.length || expectsList)) {
 		dismissed = beforeCursor()
 		hideCompletions()
@@ -138,6 +138,10 @@ export function handleCompletionKey(e, enterSends) {
 	}
 	const canComplete = list.length > 0 && ((isCurrent && (!offer.isPartial || isListed)) || isPicked)
 	if (e.key === 'Tab' && !e.shiftKey && !canComplete) return handleTabWithoutList()
+	const maySend = enterSends && input.selectionStart === input.value.length
+	// An Enter that cannot send would wait as a Tab, and so complete whatever the word turns out to be.
+	const mayBePlain = offer.isPlain || (!canComplete && !maySend && !endsInSignedWord.test(beforeCursor()))
+	if (e.key === 'Enter' && mayBePlain && !isPicked) return false
 	const entersOutrunList = e.key === 'Enter' && hasOutrunList()
 	if (!list.length && !entersOutrunList) return false
 	const accepts = e.key === 'Tab' || entersOutrunList || (e.key === 'Enter' && (isPicked || !isListed))
@@ -148,7 +152,7 @@ export function handleCompletionKey(e, enterSends) {
 	} else if (accepts && !e.shiftKey && canComplete) {
 		complete(Math.max(chosen, 0))
 	} else if (accepts && !e.shiftKey) { // The word may be a complete name that the list lacks.
-		addTab(enterSends && input.selectionStart === input.value.length)
+		addTab(maySend)
 	} else {
 		return false
 	}
@@ -157,6 +161,7 @@ export function handleCompletionKey(e, enterSends) {
 
 /** A room, a user or an emoji before the cursor; see wordStart in Go. A display name may have up to three words. */
 const completable = /((^|\s):[\w+-]{2,}|((^|[^!-~\p{sc=Latn}])[@#]|[＠＃])([\p{L}\p{M}\w-]*|(?<=[@＠])\S+( [\p{L}\p{M}'-]+){1,2}))$/u
+const endsInSignedWord = /[@#:＠＃]\S*$/
 const endsInName = /((^|[^!-~\p{sc=Latn}])[@#]|[＠＃])\S+$/u
 
 /** refreshCompletions requests the list that a lost connection or an opening room has kept from the user. */

@@ -25,7 +25,7 @@ export function onExactWord(handler) {
 }
 
 /** @param {Completions} completions leave nothing for Enter to complete */
-export const isExact = ({word, list}) => !list?.length || list.some(candidate => candidate.trim() === word)
+export const isExact = ({word, list, isPlain}) => isPlain || !list?.length || list.some(candidate => candidate.trim() === word)
 
 /**
  * addTab ends the word before the cursor with a space, as its completion will.
