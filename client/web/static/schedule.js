@@ -53,29 +53,12 @@ export function activate(button) {
 	const run = () => {
 		if (!row) scheduleDraft(button)
 		else if (hasEdit) saveEdit(form, `${row.dataset.seq}`, button.dataset.text === 'send')
-		else if (button.dataset.text === 'save') returnToRoom()
+		else if (button.dataset.text === 'save') reveal()
 		else postChange(`/schedule ${button.dataset.text} ${row.dataset.seq}`)
 	}
 	const losesEdit = findAll(dialog, '.scheduled form').some(other => other !== form && fieldsOf(other).some(isChanged))
 	if (losesEdit) confirmThen({question: 'Discard your unsaved changes?', accept: 'Discard', isDangerous: true}, run)
 	else run()
-}
-
-/** A second Enter within so many milliseconds was meant for the same button. */
-const repeatTime = 600
-
-/** returnToRoom closes the dialog. The input may hold a draft for later, which a repeated Enter must not post. */
-function returnToRoom() {
-	reveal()
-	const closedAt = performance.now()
-	const guard = new AbortController()
-	addEventListener('input', () => guard.abort(), {signal: guard.signal})
-	addEventListener('keydown', e => {
-		const isRepeated = e.key === 'Enter' && (e.repeat || performance.now() - closedAt < repeatTime)
-		if (!isRepeated) return guard.abort()
-		e.preventDefault()
-		e.stopImmediatePropagation()
-	}, {capture: true, signal: guard.signal})
 }
 
 /** @param {string} line sends or cancels a scheduled message. Its row in the room shows it until the server has responded. */
@@ -84,7 +67,7 @@ function postChange(line) {
 	const entry = {...newEntry(state, line), line, command: true, repeat: isRepeatable(line)}
 	post(entry)
 	noteSubmitted(entry)
-	returnToRoom()
+	reveal()
 	goToEnd()
 }
 
@@ -107,7 +90,7 @@ async function saveEdit(form, number, sendsNow) {
 	const isShown = dialog.open && form.isConnected
 	if (failure && isShown) showFailure(form, failure)
 	else if (failure) showNotice(failure)
-	else if (isShown && text.value === submitted) returnToRoom() // Otherwise the user's next keys would reach the room.
+	else if (isShown && text.value === submitted) reveal() // Otherwise the user's next keys would reach the room.
 }
 
 /** @param {HTMLElement} button names a time, or else belongs to the form with the day and the time */

@@ -26,6 +26,15 @@ func (p *tab) pressEach(text string) {
 	}
 }
 
+// pressEnterAgain presses Enter, which the keyboard reports for a time, however late a busy machine delivers it.
+func (p *tab) pressEnterAgain(at time.Time, isHeld bool) {
+	p.t.Helper()
+	p.do("Input.dispatchKeyEvent", params{
+		"type": "keyDown", "key": "Enter", "text": "\r", "windowsVirtualKeyCode": 13,
+		"autoRepeat": isHeld, "timestamp": float64(at.UnixMilli()) / 1000,
+	})
+}
+
 // dialogDesk is a tab with a draft, in a private room that the user owns.
 type dialogDesk struct {
 	*twoTabs
@@ -57,6 +66,19 @@ func (d dialogDesk) typeOn(name string) {
 	if !isFinder && !isOpen() {
 		d.tab.t.Fatalf("%s: Enter has closed the dialog", name)
 	}
+}
+
+// repeatEnter presses Enter in the open dialog, holds it down, and presses it again. Most dialogs close only for some
+// choices, so this closes the dialog after the first Enter, as such a choice would.
+func (d dialogDesk) repeatEnter() {
+	d.tab.await("$('#panel').matches('.listed')")
+	d.eval("$('#panel').focus()")
+	pressedAt := time.Now()
+	d.press("Enter", 0)
+	d.tab.await("$('#type-ahead').hidden")
+	d.eval("$('#panel [data-do=close]').click(); $('#input').focus()")
+	d.pressEnterAgain(pressedAt.Add(150*time.Millisecond), false)
+	d.pressEnterAgain(time.Now().Add(time.Minute), true)
 }
 
 // leaveDialog returns to the room, whose draft must be unchanged.
@@ -116,6 +138,9 @@ func TestLongWebTypingInADialogHasNoEffect(t *testing.T) {
 			d.typeOn(name)
 			d.leaveDialog(name)
 		}
+		d.openDialog(name)
+		d.repeatEnter()
+		d.seeInput(typedDraft)
 	}
 
 	// A control that was clicked does not get the keys either, nor does a question's button.
@@ -143,6 +168,49 @@ func TestLongWebTypingInADialogHasNoEffect(t *testing.T) {
 	if after := d.effects(); after != before {
 		t.Errorf("got %s, want %s", after, before)
 	}
+}
+
+func TestLongWebRepeatedEnterPostsNoDraft(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	tabs := openTwoTabs(t)
+	tabs.openNew(inHall, false)
+	tabs.tabs[1].close()
+	d := dialogDesk{tabs, tabs.tabs[0]}
+	d.eval("window.answersItself = true")
+	d.click("#input", "")
+	d.typeText(typedDraft)
+	enterTwice := func() {
+		t.Helper()
+		pressedAt := time.Now()
+		d.press("Enter", 0)
+		d.tab.await("!$('dialog[open]') && document.activeElement === $('#input')")
+		d.pressEnterAgain(pressedAt, false)
+		d.pressEnterAgain(time.Now().Add(time.Minute), true)
+		d.tab.await(fmt.Sprintf("$('#input').value.startsWith(%q)", typedDraft))
+	}
+
+	t.Log("a form that the server closes, the finder, a question and the emoji picker")
+	d.openDialog("section")
+	d.fill("/section --", "Projects")
+	enterTwice()
+	d.press("k", withCtrl)
+	d.typeText(d.rooms[inHall])
+	enterTwice()
+	d.openDialog("message")
+	d.click("dialog [data-do=delete]", "")
+	enterTwice()
+	d.click("#add-emoji", "")
+	d.typeText("rocket")
+	enterTwice()
+
+	t.Log("Enter sends after a pause, and at once after typing")
+	d.pressEnterAgain(time.Now().Add(time.Second), false)
+	d.expectNewest(typedDraft + "🚀")
+	d.press("k", withCtrl)
+	d.say(d.rooms[inHall])
+	d.say("at once")
+	d.expectNewest("at once")
 }
 
 // On a slow link, a dialog's content can arrive after the user has opened the next one. It must not replace the controls
