@@ -39,6 +39,7 @@ func (a *app) handleTerminalEvent(e tcell.Event) {
 		}
 	case *tcell.EventPaste:
 		a.chat.RecordActivity()
+		a.enter = closingEnter{}
 		if e.Start() {
 			a.pasteStarts()
 		} else {
@@ -51,7 +52,7 @@ func (a *app) handleTerminalEvent(e tcell.Event) {
 		a.handleMouse(e)
 	case *tcell.EventKey:
 		a.chat.RecordActivity()
-		a.dispatchKey(e)
+		a.dispatchUnlessRepeated(e)
 	}
 }
 
@@ -75,6 +76,49 @@ func (a *app) dropStaleInput(e tcell.Event) bool {
 		return true
 	}
 	return false
+}
+
+const (
+	// repeatTime is for how long an Enter counts as a repetition of the one that has closed an overlay. It exceeds the
+	// usual delay after which a held key repeats.
+	repeatTime = 750 * time.Millisecond
+	// heldInterval is the longest pause between the repetitions of a held key.
+	heldInterval = 200 * time.Millisecond
+)
+
+// closingEnter is an Enter that has closed an overlay or answered a question, if no other key has followed it.
+type closingEnter struct {
+	repeatsUntil time.Time // A terminal does not report that a key is held down, so the keys' times decide.
+	written      string    // the draft, if that Enter has written it, as for a command in the palette
+}
+
+// dispatchUnlessRepeated keeps the repetitions of a closingEnter from sending the draft that it has uncovered.
+func (a *app) dispatchUnlessRepeated(e *tcell.EventKey) {
+	isEnter := term.KeyName(e) == "Enter" && !a.st.Paste.Arriving
+	room, draft, wasChoosing := a.st.Active, a.st.Draft().String(), a.isChoosing()
+	if !isEnter || !e.When().Before(a.enter.repeatsUntil) {
+		a.enter = closingEnter{}
+	} else {
+		if held := e.When().Add(heldInterval); held.After(a.enter.repeatsUntil) {
+			a.enter.repeatsUntil = held
+		}
+		if draft != "" && draft != a.enter.written {
+			return
+		}
+	}
+	a.dispatchKey(e)
+	if isEnter && wasChoosing && !a.isChoosing() {
+		a.enter = closingEnter{repeatsUntil: e.When().Add(repeatTime)}
+		if now := a.st.Draft().String(); a.st.Active == room && now != draft {
+			a.enter.written = now
+		}
+	}
+}
+
+// isChoosing reports whether Enter belongs to an overlay, or to the selected answer of a question.
+func (a *app) isChoosing() bool {
+	d := a.st.Pending.Destination()
+	return a.st.Overlay != state.OverlayNone || (d != nil && d.Picked != 0)
 }
 
 // dispatchKey dispatches a key to the current page or overlay.

@@ -227,6 +227,7 @@ func TestDraftReturnsAfterPaletteCommand(t *testing.T) {
 			if got := a.st.Current().Draft.String(); got != "/users " || a.st.Notice != "your draft will be restored after the command" {
 				t.Errorf("chosen: %q, with the notice %q", got, a.st.Notice)
 			}
+			a.enter = closingEnter{} // The cases edit the draft without keys.
 			c.then(a)
 			if got := a.st.Current().Draft.String(); got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)

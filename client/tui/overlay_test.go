@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gdamore/tcell/v2"
+
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -46,6 +48,37 @@ func TestPaletteDistinguishesLongNames(t *testing.T) {
 		defer s.Fini()
 		if a.draw(); !strings.HasPrefix(dump(s), want) {
 			t.Errorf("%d columns: %q is not above\n%s", width, want, dump(s))
+		}
+	}
+}
+
+func TestRepeatedEnterAfterAnOverlaySendsNoDraft(t *testing.T) {
+	for name, open := range map[string]func(*app){
+		"help":      func(a *app) { a.Help("") },
+		"copy mode": func(a *app) { a.st.Overlay = state.OverlayBare },
+		"a command in the palette": func(a *app) {
+			a.openPalette()
+			a.typed("/whoami")
+		},
+		"palette": func(a *app) {
+			a.openPalette()
+			a.typed("#general")
+		},
+	} {
+		a, s := newTestApp(t, 80, 24, chatState())
+		defer s.Fini()
+		a.typed("a draft")
+		open(a)
+		enter := tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone) // One event has one time, even on a busy machine.
+		for range 3 {
+			a.handleTerminalEvent(enter)
+		}
+		if got := a.st.Draft().String(); got != "a draft" || a.st.Overlay != state.OverlayNone {
+			t.Errorf("%s: got the draft %q and the overlay %d, want the draft unsent and no overlay", name, got, a.st.Overlay)
+		}
+		a.typed("!\n")
+		if got := a.st.Draft().String(); got != "" {
+			t.Errorf("%s: got the draft %q after typing on and Enter, want it sent", name, got)
 		}
 	}
 }
