@@ -15,30 +15,50 @@ import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, w
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, post, run} from './outbox.js'
 import {changeEntry} from './own_messages.js'
+import {confirmLeaving, leavePanel} from './panel_closing.js'
 import {changePanel, closePanel, isListed, openPanel, openSearch, query, releasePanel, shareWith} from './panels.js'
 import {showPosted} from './posted.js'
 import {react} from './reactions.js'
 import {toggleSection} from './room_list.js'
 import {threadOf} from './rows.js'
-import {activateInSendLater} from './schedule_loader.js'
 import {goToEnd} from './scroll.js'
 import {closeSearch, searchField, showResults} from './search.js'
 import {signOut} from './signin.js'
 import {state, targetOf} from './state.js'
 import {postCommand} from './take_back.js'
-import {alsoInRoom, threadCoversRoom} from './thread.js'
+import {threadCoversRoom} from './thread.js'
 import {defers, resumeKeys} from './type_ahead.js'
 
 const picture = find(document, '#picture', HTMLInputElement)
 /** @type {WeakSet<EventTarget>} the dialog's fields that have had input */
 const touched = new WeakSet()
 
+/**
+ * keep returns a function that calls its argument with a module, at once if that is loaded. Keys that follow
+ * a submission could overtake a dynamic import, and be lost in the dialog.
+ * @template T
+ * @param {() => Promise<T>} load
+ * @returns {(use?: (module: T) => unknown) => Promise<void>}
+ */
+function keep(load) {
+	/** @type {T | undefined} */
+	let loaded
+	return async use => {
+		loaded ??= await load().catch(() => undefined)
+		if (loaded) use?.(loaded)
+		else if (use) showNotice(notLoaded)
+	}
+}
+
+const withForms = keep(() => import('./forms.js'))
+const withSendLater = keep(() => import('./schedule.js'))
+
 /** @typedef {{seq: number, text?: string, id?: string, from?: HTMLElement}} Subject what a button is about */
 
 /** @type {Record<string, (subject: Subject) => void>} the actions that need more than sending their name */
 export const actions = {
 	list: openList,
-	close: closePanel,
+	close: () => leavePanel(),
 	search: openSearch,
 	results: showResults,
 	'close-search': closeSearch,
@@ -62,7 +82,7 @@ export const actions = {
 		if (await writeClipboard(from?.previousElementSibling?.textContent ?? '')) showConfirmation('Code copied.')
 	},
 	share: ({text, from}) => shareWith(text, from),
-	schedule: ({from}) => from && activateInSendLater(from).catch(() => showNotice(notLoaded)),
+	schedule: ({from}) => from && withSendLater(sendLater => sendLater.activate(from)),
 	collapse: ({text = ''}) => toggleSection(text),
 	retry: ({id = ''}) => retryEntry(id),
 	'run-now'({id = ''}) {
@@ -155,37 +175,14 @@ async function copyInPlace(button) {
 	if (await writeClipboard(button.dataset.text ?? '')) button.textContent = 'Copied'
 }
 
-/**
- * @param {string} command
- * @param {boolean} hasText whether the user has typed a name or a comment into it, which the outbox must keep
- */
-function runFromDialog(command, hasText = false) {
-	if (!state.online && !placeIn(command)) return showOffline() // The dialog stays, with what the user has typed.
+/** @param {string} command of a button, or of a form that leads to another place */
+function runFromDialog(command) {
+	if (!state.online && !placeIn(command)) return showOffline()
 	reveal()
 	const entry = {...newEntry(state, command), command: true}
 	if (placeIn(command)) openWith(newEntry(state, command))
-	else if (hasText) post(entry)
 	else if (isRemoval(entry)) post({...entry, line: command})
 	else showPosted({id: run(command) ?? '', text: command})
-}
-
-/**
- * postPoll closes the dialog at once, because the poll may have to wait like any message. It returns false if the server
- * should explain in the dialog what is wrong with the answers.
- * @param {HTMLElement} form
- */
-function postPoll(form) {
-	const question = find(form, 'input', HTMLInputElement).value.trim()
-	const answers = find(form, 'textarea', HTMLTextAreaElement).value.split('\n').map(line => line.trim()).filter(Boolean)
-	if (!question || answers.length < 2 || answers.length > 10 || new Set(answers).size < answers.length) return false
-	const line = ['/poll ' + question, ...answers].join('\n')
-	const entry = {...newEntry(state, line), ...targetOf(), line, command: true, repeat: true}
-	post(entry)
-	alsoInRoom.checked = false
-	closePanel()
-	if (!touch.matches) input.focus()
-	showPosted(entry)
-	return true
 }
 
 /** @param {HTMLElement} form stays editable until the server has responded, so this copies its values */
@@ -196,18 +193,21 @@ function saveForm(form) {
 	for (const type of ['input', 'focusin', 'submit']) {
 		form.addEventListener(type, () => submission.laterEvents.add(type), {once: true})
 	}
-	import('./forms.js').then(forms => forms.submit(submission), () => showNotice(notLoaded))
+	withForms(forms => forms.submit(submission))
 }
 
 /** @param {HTMLElement} form */
 function submitForm(form) {
+	if (form.dataset.save === 'poll') return withForms(forms => forms.postPoll(form))
 	if (!state.online) return showOffline()
 	if ('save' in form.dataset) return saveForm(form)
 	const fields = findAll(form, 'input, select')
 		.flatMap(field => field instanceof HTMLInputElement || field instanceof HTMLSelectElement ? field.value : [])
 	const value = fields.join(form.matches('.hours') ? '-' : ' ')
+	const command = `${form.dataset.run} ${value}`
 	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
-	else runFromDialog(`${form.dataset.run} ${value}`, /^\/(member|share)/.test(form.dataset.run ?? ''))
+	else if (placeIn(command)) runFromDialog(command)
+	else return withForms(forms => forms.runForm(form, command))
 	releasePanel()
 }
 
@@ -224,18 +224,6 @@ function activate(control) {
 	else if (command) runFromDialog(command)
 	const keepsContent = action === 'copy-here' || action === 'schedule' // The latter has yet to read its form.
 	if (state.online && !keepsContent) releasePanel()
-}
-
-/**
- * confirmLeaving is like confirmControl. It also asks if the control would close the room's settings before they are saved.
- * @param {HTMLElement} control
- * @param {() => void} action
- */
-function confirmLeaving(control, action) {
-	const leaves = control.matches('[data-name=room] :is([data-run], [data-panel]):not([data-confirm])')
-	const fields = /** @type {HTMLInputElement[]} */ (findAll(dialog, '[data-save] input'))
-	if (!leaves || fields.every(field => field.value.trim() === field.defaultValue)) return confirmControl(control, action)
-	confirmThen({question: 'Discard your unsaved changes?', accept: 'Discard', isDangerous: true}, action)
 }
 
 document.addEventListener('click', e => {
@@ -275,9 +263,12 @@ dialog.addEventListener('input', e => {
 	const oldEnd = closest(e.target, '.status input') && dialog.querySelector('.old-end')
 	if (oldEnd instanceof HTMLOptionElement) oldEnd.selected = false
 })
+dialog.addEventListener('updated', () => {
+	if (dialog.dataset.name === 'schedule') withSendLater()
+	else if (dialog.dataset.name === 'share' || dialog.querySelector('#panel-body form')) withForms()
+})
 dialog.addEventListener('submit', e => {
 	e.preventDefault()
 	const form = closest(e.target, 'form')
-	if (form?.dataset.save === 'poll' && postPoll(form)) return
 	if (form) confirmLeaving(form, () => submitForm(form))
 })

@@ -44,6 +44,11 @@ export function confirmControl(control, action) {
 	confirmThen({question, accept: accept ?? label ?? 'Confirm', isDangerous, ignoresEnter: noEnter !== undefined}, action)
 }
 
+/** @param {() => void} action loses what the user has entered in a dialog */
+export function confirmDiscard(action) {
+	confirmThen({question: 'Discard your unsaved changes?', accept: 'Discard', isDangerous: true}, action)
+}
+
 /** @param {boolean} agrees */
 function answer(agrees) {
 	const action = asked?.action

@@ -1,12 +1,16 @@
-// A form with data-save has one button for several settings, and must keep what the user has typed if the server rejects
-// one of them. Each element with data-command holds the fields of one command. The page loads this module on first use.
+// A dialog keeps what the user has entered until the server has accepted it, and shows a rejection beside it. A form with
+// data-save has one button for several settings, and each element with data-command holds the fields of one command.
+// Other forms make one entry of the outbox; see deliver. The page loads this module on first use.
 /** @import {Entry, RoomLink} from '../protocol.js' */
 import {send} from './connection.js'
-import {dialog, findAll} from './dom.js'
+import {$, closest, dialog, findAll} from './dom.js'
 import {reveal} from './navigation.js'
 import {showNotice} from './notices.js'
-import {awaited, run} from './outbox.js'
+import {awaited, discard, newEntry, post, run} from './outbox.js'
 import {releasePanel} from './panels.js'
+import {showPosted} from './posted.js'
+import {isPlaceholder, state, targetOf} from './state.js'
+import {alsoInRoom} from './thread.js'
 
 /** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Field */
 /** @typedef {RoomLink & Partial<Entry>} Target the room and thread in which the form was submitted */
@@ -24,6 +28,10 @@ import {releasePanel} from './panels.js'
 const saved = new WeakMap()
 let saving = Promise.resolve()
 
+const waitingHint = Object.assign(document.createElement('p'), {
+	id: 'panel-waiting', role: 'status', textContent: 'Waiting to be sent. It is also sent if you close this dialog.',
+})
+
 /** @param {HTMLElement} group */
 const fieldsOf = group => /** @type {Field[]} */ (findAll(group, 'input, textarea, select'))
 
@@ -40,10 +48,10 @@ function initialValue(field) {
  */
 function changesOf({form, values, touched}) {
 	return findAll(form, '[data-command]').flatMap(group => {
-		const {command: name, separator = ' ', empty = 'off'} = group.dataset
+		const {command: name, empty = 'off'} = group.dataset
 		const fields = fieldsOf(group).filter(field => values.has(field))
-		const texts = fields.map(field => field instanceof HTMLTextAreaElement ? values.get(field)?.trimEnd() : values.get(field)?.trim())
-		const command = `${name} ${texts[0] ? texts.join(separator) : empty}`
+		const texts = fields.map(field => values.get(field)?.trim())
+		const command = `${name} ${texts[0] ? texts.join(' ') : empty}`
 		const isEdited = fields.some(field => touched.includes(field) || values.get(field) !== initialValue(field))
 		const isChanged = saved.has(group) ? saved.get(group) !== command : isEdited
 		return isChanged ? {group, command} : []
@@ -72,10 +80,99 @@ export async function attempt(command, target) {
 export function showFailure(element, text) {
 	const error = Object.assign(document.createElement('p'), {id: 'rejection', className: 'error', role: 'alert', textContent: text})
 	error.dataset.keep = ''
+	error.style.scrollMargin = '1rem'
 	element.after(error)
+	error.scrollIntoView({block: 'nearest'})
 }
 
 export const hideFailure = () => document.getElementById('rejection')?.remove()
+
+/**
+ * awaitOutcome disables the dialog until an entry has an outcome, and returns why it has failed, or "". The entry may
+ * have to wait like any message, so the user can close the dialog, or begin the next message. The result is then
+ * undefined, and the outbox reports the outcome.
+ * @param {string} id
+ * @returns {Promise<string | undefined>}
+ */
+function awaitOutcome(id) {
+	const focused = closest(document.activeElement, '*')
+	const waiting = new AbortController()
+	const options = {capture: true, signal: waiting.signal}
+	/** @param {boolean} isWaiting */
+	const setWaiting = isWaiting => {
+		dialog.classList.toggle('delivering', isWaiting)
+		if (isWaiting) $('panel-body').before(waitingHint)
+		else waitingHint.remove()
+		for (const part of findAll(dialog, '#panel-body, #share')) part.inert = isWaiting
+	}
+	setWaiting(true)
+	dialog.focus()
+	return new Promise(resolve => {
+		/** @param {string} [failure] */
+		const finish = failure => {
+			waiting.abort()
+			awaited.delete(id)
+			setWaiting(false)
+			if (failure) focused?.focus({preventScroll: true})
+			resolve(failure)
+		}
+		awaited.set(id, finish)
+		dialog.addEventListener('left', () => finish(), options)
+		dialog.addEventListener('keydown', e => {
+			if (/^\S$|^Dead$|^Process$/u.test(e.key) && !e.ctrlKey && !e.metaKey) reveal()
+		}, options)
+	})
+}
+
+/**
+ * deliver posts the entry of a form, and closes the dialog once it has worked. It reports whether the entry has left
+ * the form, which is false after a rejection.
+ * @param {Entry} entry
+ * @param {HTMLElement} form gets the rejection below it
+ */
+export async function deliver(entry, form) {
+	hideFailure()
+	let failure
+	try {
+		post(entry)
+		failure = await awaitOutcome(entry.id)
+	} catch {
+		failure = 'The browser has no space to keep this.'
+	}
+	if (failure) {
+		discard(entry.id)
+		showFailure(form, failure)
+	} else if (failure === '') {
+		reveal()
+	}
+	return !failure
+}
+
+/** @param {HTMLElement} form may have been closed or submitted while this module was loading */
+const canSubmit = form => dialog.open && form.isConnected && !dialog.matches('.delivering')
+
+/**
+ * @param {HTMLElement} form
+ * @param {string} command with the form's values
+ */
+export function runForm(form, command) {
+	if (!canSubmit(form)) return
+	const mayAsk = /^\/(member|share)/.test(command) // The server resolves the names in these.
+	const room = isPlaceholder(state.room) && !mayAsk ? state.origin : state
+	const entry = {...newEntry(room, command), line: mayAsk ? '' : command, command: true, awaits: true}
+	deliver(entry, form)
+}
+
+/** @param {HTMLElement} form */
+export async function postPoll(form) {
+	if (!canSubmit(form)) return
+	const [question, answers] = fieldsOf(form).map(field => field.value)
+	const line = `/poll ${question.trim()}\n${answers.trim()}`
+	const entry = {...newEntry(state, line), ...targetOf(), line, command: true, repeat: true}
+	const delivery = deliver(entry, form)
+	showPosted(entry)
+	if (await delivery) alsoInRoom.checked = false
+}
 
 /** @param {Submission} submission waits for earlier ones, so that a double click finds nothing left to save */
 export function submit(submission) {

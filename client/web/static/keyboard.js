@@ -11,6 +11,7 @@ import {format} from './formatting.js'
 import {hasRows} from './intent.js'
 import {choose, linkOf} from './navigation.js'
 import {showNotice} from './notices.js'
+import {leavePanel} from './panel_closing.js'
 import {openPanel, openSearch} from './panels.js'
 import {roomLinks} from './place.js'
 import {isShown} from './room_list.js'
@@ -147,7 +148,7 @@ document.addEventListener('keydown', e => {
 	const shortcut = shortcutOf(e)
 	const isForDialog = dialog.open && !shortcut.startsWith('Ctrl')
 	if (!dialog.open && e.altKey && stepOf(e) && defers(e, hasOpened)) return // Neighbours are relative to that room.
-	if (shortcut in shortcuts && !isForDialog) shortcuts[shortcut]()
+	if (shortcut in shortcuts && !isForDialog) leavePanel(shortcuts[shortcut])
 	else if (dialog.open) return
 	else if (e.target === input && shortcut in styleKeys) format(styleKeys[shortcut])
 	else if (e.ctrlKey || e.metaKey || e.altKey || e.isComposing || !handleMessageKey(e)) {

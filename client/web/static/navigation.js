@@ -4,6 +4,7 @@
 /** @import {ChosenPlace} from './state.js' */
 import {$, closest, dialog, input, touch} from './dom.js'
 import {closeStep, leaveStep, pushStep, replaceStep} from './history.js'
+import {hasWriting, leavePanel} from './panel_closing.js'
 import {closePanel, keepsFocus} from './panels.js'
 import {address, changePlace, requestMessage, roomLinks, showRoom} from './place.js'
 import {currentPlace, goToEnd, position, restoreScroll, returnTo} from './scroll.js'
@@ -138,8 +139,8 @@ addEventListener('popstate', e => {
 	if (!state.page.user) return
 	const {room} = linkInURL()
 	const isSameRoom = room === state.room
-	if (dialog.open && touch.matches) { // On a phone, Back closes only the dialog.
-		closePanel()
+	if ((dialog.open && touch.matches) || hasWriting()) { // Back closes only the dialog.
+		leavePanel()
 		pushStep(isListing() ? 'list' : null, address())
 	} else if (wasClosed && !e.state && location.hash === address()) { // This step would change nothing.
 		history.back()

@@ -9,7 +9,7 @@ const sentSinceNotice = new Set()
 
 /** @param {string} text empty removes the notice */
 export function showNotice(text, isError = true) {
-	const places = [$('notice'), $('list-notice')] // On a narrow screen, the room list covers the first.
+	const places = [$('notice'), $('list-notice'), $('panel-notice')] // The room list or a dialog may cover the first.
 	for (const place of places) {
 		place.textContent = text
 		place.classList.toggle('failure', isError)

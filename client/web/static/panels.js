@@ -30,8 +30,6 @@ let frozen = null
 let menuTexts = null
 /** The user has typed into one of the dialog's forms, and has not submitted it. */
 let hasInput = false
-/** The pointer was last pressed outside the dialog. A selection that ends there causes a click too. */
-let wasPressedOutside = false
 
 /** @param {string} name */
 const infoOf = name => find(find(document, '#panels', HTMLTemplateElement).content, `[data-name="${name}"]`, HTMLElement)
@@ -51,6 +49,7 @@ export function showPanel(name, about) {
 	const {text = '', from} = about
 	subject = about
 	openingAsk = 0
+	notifyLeft()
 	releasePanel()
 	if (isSearch(name)) {
 		dialog.dataset.name = ''
@@ -146,10 +145,18 @@ export function keepsFocus() {
 	return state.inFrame && (hasQuery || (wasOpenedEarly && (dialog.open || searchCoversRoom())))
 }
 
+/** notifyLeft ends what belongs to the dialog's current content. */
+function notifyLeft() {
+	$('panel-notice').replaceChildren()
+	document.getElementById('rejection')?.remove()
+	dialog.dispatchEvent(new Event('left'))
+}
+
 export function closePanel() {
 	if (!dialog.dataset.name) return
 	dialog.dataset.name = ''
 	frozen = null
+	notifyLeft()
 	dialog.close()
 	const hasLostFocus = document.activeElement === document.body || dialog.contains(document.activeElement)
 	if (hasLostFocus && !touch.matches) input.focus()
@@ -165,14 +172,24 @@ export function closePanel() {
 export function applyPanel(html, panelAsk = 0) {
 	const wanted = parse(html)
 	const isFirst = !body.firstChild
+	const resultBefore = result()
 	if (wanted.querySelector('[data-query]')) applyResults(wanted)
 	else if (panelAsk < openingAsk) return
 	else if (frozen) frozen.update = wanted
 	else if (findsRooms()) showRooms(wanted)
 	else if (wanted.querySelector('data')) showMessageMenu(wanted.querySelector('data'))
 	else updateChildren(body, wanted)
+	if (result() && result() !== resultBefore) showResult()
 	if (isFirst) findAll(body, '[autofocus]')[0]?.focus()
 	dialog.dispatchEvent(new Event('updated'))
+}
+
+/** result returns the server's error or confirmation of the last action, which is at the top of the dialog. */
+const result = () => body.querySelector(':scope > :is([role=alert]:not(#rejection), [role=status]:not(.hint))')?.textContent
+
+function showResult() {
+	body.scrollTop = 0
+	body.querySelector('.code')?.scrollIntoView({block: 'nearest'}) // On a phone, its QR code can fill the dialog.
 }
 
 /** showMessageMenu draws the dialog "message", if it is open. */
@@ -255,20 +272,6 @@ function sendQuery() {
 	changePanel({do: 'panel', panel: dialog.dataset.name, text: query.value, seq: subject.seq})
 }
 
-/** hasUnsavedInput reports whether closing the dialog would lose the user's work. A query that only filters is none. */
-function hasUnsavedInput() {
-	const fields = /** @type {HTMLInputElement[]} */ (findAll(dialog, 'form :is(input, textarea)'))
-	const namesNewRoom = dialog.dataset.name === 'create' && !!query.value
-	return namesNewRoom || !!body.querySelector('[data-do=unpick]') || fields.some(field => field.value !== field.defaultValue)
-}
-
-dialog.addEventListener('pointerdown', ({target, clientX: x, clientY: y}) => {
-	const {left, right, top, bottom} = dialog.getBoundingClientRect()
-	wasPressedOutside = target === dialog && (x < left || x > right || y < top || y > bottom)
-})
-dialog.addEventListener('click', e => {
-	if (e.target === dialog && wasPressedOutside && !hasUnsavedInput()) closePanel()
-})
 query.addEventListener('input', sendQuery)
 body.addEventListener('input', e => {
 	hasInput ||= !!closest(e.target, 'input, textarea')
@@ -277,7 +280,6 @@ body.addEventListener('input', e => {
 body.addEventListener('submit', () => {
 	hasInput &&= !state.online
 })
-dialog.addEventListener('cancel', closePanel)
 dialog.addEventListener('close', () => {
 	if (!dialog.open) closePanel() // The event can arrive after the next dialog has opened.
 })

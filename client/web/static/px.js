@@ -18,7 +18,7 @@ import {watchCards} from './late_cards.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {resumeOutbox} from './other_tabs.js'
-import {ask, discard, resend, run, settle, showOutbox, takeRunning, transmitWaiting, withholdAfter} from './outbox.js'
+import {ask, awaited, discard, resend, run, settle, showOutbox, takeRunning, transmitWaiting, withholdAfter} from './outbox.js'
 import {noteConfirmed} from './own_messages.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
@@ -26,7 +26,6 @@ import {openStartedCall} from './posted.js'
 import {hideReactions, settleReaction, showReactions} from './reactions.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
-import {loadSendLater} from './schedule_loader.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
 import {closeSearch, showCount} from './search.js'
 import * as signIn from './signin.js'
@@ -127,6 +126,7 @@ function applyFrame(frame) {
 	for (const [id, failure] of Object.entries(frame.outcomes ?? {})) applyOutcome(id, failure)
 	for (const [id, question] of Object.entries(frame.questions ?? {})) {
 		const entry = entryOf(id)
+		awaited.get(id)?.('') // The form's dialog would cover the question.
 		if (entry && !ask(entry, question)) failUnasked(entry)
 	}
 	if (frame.description) applyDescription(frame.description)
@@ -231,7 +231,7 @@ function applyOutcome(id, failure) {
 	if (!failure) noteConfirmed(id)
 	if (failure && entry) withholdAfter(entry)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
-	if (failure && entry && !entry.opened && offerCorrection({...entry, failure})) discard(id)
+	if (failure && entry && !entry.opened && !awaited.has(id) && offerCorrection({...entry, failure})) discard(id)
 	settle(id, failure)
 }
 
@@ -278,9 +278,6 @@ function handleStorage(e) {
 
 $('use-passkey').addEventListener('click', () => {
 	import('./passkeys.js').then(module => module.signInWithPasskey(), () => signIn.showForm(notLoaded))
-})
-dialog.addEventListener('updated', () => {
-	if (dialog.dataset.name === 'schedule') loadSendLater().catch(() => {})
 })
 
 const move = (onlyLeave = false) => import('./move.js').then(module => module.move(onlyLeave)).catch(() => false)

@@ -3,21 +3,20 @@
 import {attachedElsewhere, attachedIn} from './attachments.js'
 import {isCommand, isRepeatable} from './commands.js'
 import {entryFor} from './composer.js'
-import {confirmThen} from './confirm.js'
-import {dialog, findAll, input} from './dom.js'
-import {clearDraft, context, startsWithPaste} from './drafts.js'
-import {attempt, hideFailure, showFailure} from './forms.js'
+import {confirmDiscard} from './confirm.js'
+import {closest, dialog, findAll, input} from './dom.js'
+import {clearDraft, context, saveDraft, setContext, startsWithPaste} from './drafts.js'
+import {attempt, deliver, hideFailure, showFailure} from './forms.js'
 import {describe} from './intent.js'
 import {reveal} from './navigation.js'
 import {showNotice} from './notices.js'
 import {newEntry, post} from './outbox.js'
 import {noteSubmitted} from './own_messages.js'
-import {closePanel} from './panels.js'
 import {goToEnd} from './scroll.js'
 import {isPlaceholder, state, targetOf} from './state.js'
 import {alsoInRoom} from './thread.js'
 
-/** The start of a line that this module has written. It is in the input after the server has rejected its time. */
+/** The start of a line that this module has written. It returns to the input if its rejection finds the dialog closed. */
 const rejectedTime = /^\/schedule .*:\n/
 
 /** obstacle returns why the draft cannot be scheduled, or "". */
@@ -46,7 +45,7 @@ const isChanged = field => field.value !== field.defaultValue
 /** @param {HTMLElement} button of the dialog, which closes it. The user must agree to lose an edit that it does not save. */
 export function activate(button) {
 	// If the user has closed the dialog while this module was loading, the input may hold another draft.
-	if (!button.isConnected || !dialog.open) return
+	if (!button.isConnected || !dialog.open || dialog.matches('.delivering')) return
 	const row = findAll(dialog, '.scheduled').find(other => other.contains(button))
 	const form = row?.querySelector('[open] form')
 	const hasEdit = form instanceof HTMLFormElement && button.dataset.text !== 'cancel' && fieldsOf(form).some(isChanged)
@@ -57,7 +56,7 @@ export function activate(button) {
 		else postChange(`/schedule ${button.dataset.text} ${row.dataset.seq}`)
 	}
 	const losesEdit = findAll(dialog, '.scheduled form').some(other => other !== form && fieldsOf(other).some(isChanged))
-	if (losesEdit) confirmThen({question: 'Discard your unsaved changes?', accept: 'Discard', isDangerous: true}, run)
+	if (losesEdit) confirmDiscard(run)
 	else run()
 }
 
@@ -94,24 +93,27 @@ async function saveEdit(form, number, sendsNow) {
 }
 
 /** @param {HTMLElement} button names a time, or else belongs to the form with the day and the time */
-function scheduleDraft(button) {
+async function scheduleDraft(button) {
 	const form = button.closest('form')
 	if (form && !form.reportValidity()) return
 	const when = form ? fieldsOf(form).map(field => field.value).join(' ') : button.dataset.text
 	const line = `/schedule ${when}:\n${draftText().trimEnd()}` // After a line break, no text counts as a command.
-	const choices = button.closest('#schedule-draft')
-	const entry = {...entryFor(line), line, tabs: []}
-	let failure = obstacle()
-	try {
-		if (!failure) post(entry)
-	} catch {
-		failure = 'The browser has no space to keep the message.'
-	}
+	const choices = closest(button, '#schedule-draft') ?? button
 	hideFailure()
-	if (failure) return showFailure(choices instanceof HTMLElement ? choices : button, failure)
+	if (obstacle()) return showFailure(choices, obstacle())
+	const entry = {...entryFor(line), line, tabs: []}
+	const draft = {text: (startsWithPaste() ? '/' : '') + input.value, context, also: alsoInRoom.checked}
+	const delivery = deliver(entry, choices)
+	// The draft is cleared before the outcome. After a reload, the user could otherwise send it a second time.
 	noteSubmitted(entry)
 	alsoInRoom.checked = false
 	clearDraft()
 	describe()
-	closePanel()
+	if (await delivery) return
+	setContext(draft.context)
+	input.value = draft.text
+	alsoInRoom.checked = draft.also
+	saveDraft()
+	describe()
+	choices.nextElementSibling?.scrollIntoView({block: 'nearest'}) // The choices are hidden without a draft.
 }

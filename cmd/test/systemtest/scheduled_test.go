@@ -184,6 +184,7 @@ func TestLongWebScheduledMessages(t *testing.T) {
 		ada.typeText(text)
 		ada.click("#schedule", "")
 		ada.click("dialog button", "Tomorrow at 9:00")
+		ada.await("!$('dialog').open")
 	}
 
 	scheduleDraft("<b>first</b> draft")
@@ -218,7 +219,7 @@ func TestLongWebScheduledMessages(t *testing.T) {
 	ada.see("#rows .text", "as last shown")
 	ada.await("!$('#scheduled').textContent")
 
-	// A time in the past returns the reply to the composer, as a command that Enter cannot post.
+	// A time in the past leaves the dialog open, and the reply in the composer.
 	ada.click("#input", "")
 	ada.press("ArrowUp", withShift)
 	ada.press("r", 0)
@@ -228,10 +229,11 @@ func TestLongWebScheduledMessages(t *testing.T) {
 	ada.await("$('#schedule-draft input')")
 	ada.eval("$('#schedule-draft input').value = '2020-01-01'; $('#schedule-draft [type=time]').value = '09:00'")
 	ada.click("#schedule-draft form button", "")
-	ada.seeInput("/schedule 2020-01-01 09:00:\nyesterday's news")
+	ada.see("#rejection", "time has passed")
+	ada.seeInput("yesterday's news")
 	ada.see("#context", "Replying to ada")
-	ada.click("#schedule", "")
 	ada.click("dialog button", "In 1 hour")
+	ada.await("!$('dialog').open")
 	ada.seeInput("")
 	ada.click("#schedule", "")
 	ada.await(`$('.scheduled p')?.textContent === "yesterday's news"`)

@@ -107,8 +107,17 @@ func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*cli
 	p.click("dialog .list button", "kofi")
 	p.see("dialog button", "Recover this account")
 	check("admin-member")
+	var width, height int
+	fmt.Sscan(p.eval("innerWidth + ' ' + innerHeight"), &width, &height)
+	p.resize(390, 500)
 	p.click("dialog button", "Recover this account")
 	link := shownLink("#link=kofi.")
+	p.seeInView("dialog .code", link)
+	p.saveScreenshot("admin-recovery-phone")
+	p.eval("void (navigator.clipboard.writeText = async () => {})")
+	p.click("dialog button", "Copy link")
+	p.see("dialog[open] button", "Copied")
+	p.resize(width, height)
 	p.see("dialog .profile", "recovered by ada")
 	check("admin-recovery")
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/resources/testkit/testlevel"
@@ -101,7 +102,7 @@ func TestLongWebEverydayUseWithoutCommands(t *testing.T) {
 	p.release()
 	p.await(`$('#input').value.endsWith('🚀')`)
 	p.hold("WebSocket.prototype", "send")
-	p.press("Enter", 0)
+	p.pressEnterAgain(time.Now().Add(time.Second), false)
 	p.press("ArrowUp", 0)
 	p.release()
 	p.see("#context", "Editing")

@@ -21,7 +21,7 @@ func openRoomWithNames(t *testing.T) (d dialogDesk, usernames, nameWords []strin
 		user, name := member[0], member[1]
 		s := d.register(client.Options{Routers: []string{d.router}, User: user, Key: newKey(t)})
 		d.must(s.ChangeName(t.Context(), comms.ChangeName{User: user, Do: comms.SetDisplayName, Value: name}))
-		d.post(user, inHall, "hello")
+		tabs.post(user, inHall, "hello")
 		d.see("#rows", name)
 		usernames = append(usernames, user)
 		nameWords = append(append(nameWords, user), strings.Fields(name)...)
