@@ -7,6 +7,7 @@ import {$, closest, dialog, findAll} from './dom.js'
 import {reveal} from './navigation.js'
 import {showNotice} from './notices.js'
 import {awaited, discard, newEntry, post, run} from './outbox.js'
+import {hasWriting} from './panel_closing.js'
 import {releasePanel} from './panels.js'
 import {showPosted} from './posted.js'
 import {isPlaceholder, state, targetOf} from './state.js'
@@ -88,14 +89,14 @@ export function showFailure(element, text) {
 export const hideFailure = () => document.getElementById('rejection')?.remove()
 
 /**
- * awaitOutcome disables the dialog until an entry has an outcome, and returns why it has failed, or "". The entry may
+ * postAndWait posts an entry, disables the dialog until its outcome, and returns why it has failed, or "". The entry may
  * have to wait like any message, so the user can close the dialog, or begin the next message. The result is then
  * undefined, and the outbox reports the outcome.
- * @param {string} id
+ * @param {Entry} entry
  * @returns {Promise<string | undefined>}
  */
-function awaitOutcome(id) {
-	const focused = closest(document.activeElement, '*')
+async function postAndWait(entry) {
+	post(entry)
 	const waiting = new AbortController()
 	const options = {capture: true, signal: waiting.signal}
 	/** @param {boolean} isWaiting */
@@ -111,12 +112,11 @@ function awaitOutcome(id) {
 		/** @param {string} [failure] */
 		const finish = failure => {
 			waiting.abort()
-			awaited.delete(id)
+			awaited.delete(entry.id)
 			setWaiting(false)
-			if (failure) focused?.focus({preventScroll: true})
 			resolve(failure)
 		}
-		awaited.set(id, finish)
+		awaited.set(entry.id, finish)
 		dialog.addEventListener('left', () => finish(), options)
 		dialog.addEventListener('keydown', e => {
 			if (/^\S$|^Dead$|^Process$/u.test(e.key) && !e.ctrlKey && !e.metaKey) reveal()
@@ -129,18 +129,16 @@ function awaitOutcome(id) {
  * the form, which is false after a rejection.
  * @param {Entry} entry
  * @param {HTMLElement} form gets the rejection below it
+ * @param {() => void} [restore] is called after a rejection
  */
-export async function deliver(entry, form) {
+export async function deliver(entry, form, restore) {
+	const focused = closest(document.activeElement, '*')
 	hideFailure()
-	let failure
-	try {
-		post(entry)
-		failure = await awaitOutcome(entry.id)
-	} catch {
-		failure = 'The browser has no space to keep this.'
-	}
+	const failure = await postAndWait(entry).catch(() => 'The browser has no space to keep this.')
 	if (failure) {
 		discard(entry.id)
+		restore?.()
+		focused?.focus({preventScroll: true})
 		showFailure(form, failure)
 	} else if (failure === '') {
 		reveal()
@@ -207,3 +205,8 @@ async function save(submission) {
 	}
 	if (isShown() && laterEvents.size === 0) reveal()
 }
+
+// Back leaves the page if that has no earlier step. Only the browser can ask then.
+addEventListener('beforeunload', e => {
+	if (hasWriting()) e.preventDefault()
+})

@@ -93,7 +93,7 @@ async function saveEdit(form, number, sendsNow) {
 }
 
 /** @param {HTMLElement} button names a time, or else belongs to the form with the day and the time */
-async function scheduleDraft(button) {
+function scheduleDraft(button) {
 	const form = button.closest('form')
 	if (form && !form.reportValidity()) return
 	const when = form ? fieldsOf(form).map(field => field.value).join(' ') : button.dataset.text
@@ -103,17 +103,16 @@ async function scheduleDraft(button) {
 	if (obstacle()) return showFailure(choices, obstacle())
 	const entry = {...entryFor(line), line, tabs: []}
 	const draft = {text: (startsWithPaste() ? '/' : '') + input.value, context, also: alsoInRoom.checked}
-	const delivery = deliver(entry, choices)
+	deliver(entry, choices, () => {
+		setContext(draft.context)
+		input.value = draft.text
+		alsoInRoom.checked = draft.also
+		saveDraft()
+		describe()
+	})
 	// The draft is cleared before the outcome. After a reload, the user could otherwise send it a second time.
 	noteSubmitted(entry)
 	alsoInRoom.checked = false
 	clearDraft()
 	describe()
-	if (await delivery) return
-	setContext(draft.context)
-	input.value = draft.text
-	alsoInRoom.checked = draft.also
-	saveDraft()
-	describe()
-	choices.nextElementSibling?.scrollIntoView({block: 'nearest'}) // The choices are hidden without a draft.
 }
