@@ -187,6 +187,17 @@ func (q *Queue) end(a *pending.Action, err error) {
 	q.st.Pending.EndAction(a)
 }
 
+// dropEdits ends the edits that wait in this client or for a connection, without calling Job.Then.
+func (q *Queue) dropEdits() {
+	for a, job := range q.jobs {
+		isOnItsWay := a.Stage == pending.Transmitted && q.st.IsReachable(a.Room)
+		if a.Kind == pending.ActionEdit && !isOnItsWay {
+			job.Then = func(error) {}
+			q.end(a, nil)
+		}
+	}
+}
+
 // abandon fails the actions of a session that has ended.
 func (q *Queue) abandon() {
 	for _, a := range q.st.Pending.Actions() {
@@ -266,7 +277,6 @@ func (q *Queue) Revise(room string, change pending.Revision) (notice string, err
 	if a := change.Action; a != nil {
 		q.end(a, ErrTakenBack)
 		if a.Kind == pending.ActionScheduling {
-			*q.st = q.st.WithoutScheduling(room)
 			return discarded + ", and was not scheduled", nil
 		}
 		return "the upload is cancelled", nil

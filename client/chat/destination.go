@@ -248,6 +248,7 @@ func (q *Input) resumeParked(m client.Message) {
 
 // park lets a line of a room or its thread wait by itself.
 func (q *Input) park(room string, thread uint64, line pending.Intent) {
+	line.NoteEdit()
 	parked := q.st.Pending.Park(room, thread, line)
 	q.awaitLookup(parked, stateAt(*q.st, room, thread), line.Lookup)
 }
@@ -287,6 +288,7 @@ func (q *Input) revisesWaitingText(intent pending.Intent) bool {
 	waiting, err := syntax.Parse(last.Line)
 	isRunning := len(d.Lines) == 1 && d.IsBusy && !d.AwaitsMessage()
 	isText := err == nil && (waiting.Command == "" || waiting.Command == "reply")
+	editsPrevious := line.Command == "edit" && last.Written == intent.Sight.Previous
 	switch {
 	case isRunning, !isText, last.Options != nil:
 		return false
@@ -294,13 +296,13 @@ func (q *Input) revisesWaitingText(intent pending.Intent) bool {
 		d.Lines = d.Lines[:len(d.Lines)-1]
 		d.IsBusy = d.IsBusy && len(d.Lines) > 0
 		q.advance(d)
-	case line.Command == "edit" && intent.Options == nil && unicode.IsLetter([]rune(line.Args + " ")[0]):
+	case editsPrevious && intent.Options == nil && unicode.IsLetter([]rune(line.Args + " ")[0]):
 		last.Line = line.Args // Any other start may be a message's number or a command.
 		if waiting.Command == "reply" {
 			_, old := syntax.CutNumber(waiting.Args)
 			last.Line = "/reply " + strings.TrimSuffix(waiting.Args, old) + line.Args
 		}
-		last.Typed = last.Line
+		last.Typed, last.Written = last.Line, intent.Written
 	default:
 		return false
 	}

@@ -29,6 +29,7 @@ type deviceOutbox struct {
 	outcomes []Outcome
 	opened   []Opened
 	running  string // ID of the line that Send is running, unless its outcome is postponed
+	resets   int    // counts the calls of ResetDevice
 }
 
 // postpone is for a command that waits for the cluster. It returns the function that reports the command's result and

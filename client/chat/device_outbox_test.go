@@ -5,9 +5,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -72,4 +75,26 @@ func TestRoomOfARejectedMessageIsForgottenUnlessInUse(t *testing.T) {
 			t.Errorf("%s: room kept: %t, want %t", name, kept, test.kept)
 		}
 	}
+}
+
+// Another tab may have adopted the edit, and sent a newer one.
+func TestResetDeviceDropsWaitingEditsWithoutAnOutcome(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
+		a.typed("one\ntwo\n")
+		until("they are stored", func() bool { return !a.st.HasPending() && a.st.Current().HasLoaded })
+		a.Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting})
+		a.Send(Outgoing{Room: "go", Line: "/edit #1 old", ID: "edit", IsExact: true}, a)
+		a.Send(Outgoing{Room: "go", Line: "/delete #2", ID: "deletion", IsExact: true}, a)
+		if got := len(a.st.Pending.Actions()); got != 2 {
+			t.Fatalf("%d actions wait, want 2", got)
+		}
+		a.ResetDevice()
+		if got := a.st.Pending.Actions(); len(got) != 1 || got[0].Kind != pending.ActionDeletion {
+			t.Errorf("got the actions %v, want only the deletion", got)
+		}
+		if got := a.TakeOutcomes(); got != nil {
+			t.Errorf("got the outcomes %v, want none", got)
+		}
+	})
 }

@@ -9,7 +9,12 @@ import (
 
 // ResetDevice must be called when the device's connection has ended, and when it has a new one. Messages that the
 // device never confirmed receiving (see Options.Ping) become unread again, and the front end counts as unfocused.
+//
+// Edits that have not reached a shard are dropped without an outcome. The device sends them again, perhaps through
+// another controller and followed by a newer edit, which these would overwrite.
 func (c *Controller) ResetDevice() {
+	c.deviceOutbox.resets++
+	c.queue.dropEdits()
 	c.SetFocus(false)
 	c.view.Records = nil
 	c.reads.receipts.pinging = false

@@ -44,6 +44,7 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 	}
 	action := c.State().NewAction(room, comms.Fact{}, line)
 	action.Kind = pending.ActionUpload
+	c.written.Set(pending.Written{Action: action})
 	var records []client.Pending
 	upload := func(ctx context.Context) (err error) {
 		records, err = filetransfer.UploadPaths(ctx, session, room, path, c.showProgress())
@@ -77,10 +78,9 @@ func (c *commands) postUploaded(p client.Pending) {
 	} else if !c.Post(p) {
 		return
 	}
-	waiting := c.st.Room(p.Room).Waiting
 	for _, a := range c.st.Pending.ActionsIn(p.Room) {
 		if a.Kind == pending.ActionFinal || a.Kind == pending.ActionUnarchive {
-			a.Follows = append(a.Follows, state.MessageID(waiting[len(waiting)-1].ID))
+			a.Follows = append(a.Follows, c.st.LastQueued(p.Room))
 		}
 	}
 }

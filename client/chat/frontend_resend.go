@@ -132,11 +132,13 @@ func (s *outgoingRunner) run() bool {
 		if intent.Lookup.Kind == pending.AwaitChangeable || (intent.Lookup.IsForMessage() && s.line.Target != "") {
 			s.Say(state.IsOnItsWay)
 		}
-		report := s.deviceOutbox.postpone()
+		report, resets := s.deviceOutbox.postpone(), s.deviceOutbox.resets
 		s.input.lookUp(s.State(), intent.Lookup, func(err error) {
-			if err != nil {
+			switch line, _ := syntax.Parse(s.line.Line); {
+			case line.Command == "edit" && resets != s.deviceOutbox.resets: // See ResetDevice.
+			case err != nil:
 				report("", 0, err)
-			} else {
+			default:
 				s.Send(s.line, s.Views)
 			}
 		})

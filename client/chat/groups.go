@@ -105,9 +105,12 @@ func (c *commands) StartGroup(members []string, first client.Pending) bool {
 			return
 		}
 		first.Room = room
-		if !c.st.Pending.HasEnded(c.destination) && !comms.IsBlank(first.Content) && !c.post(first) {
-			report("", 0, errors.New(c.st.Notice))
-			return
+		if !c.st.Pending.HasEnded(c.destination) && !comms.IsBlank(first.Content) {
+			if !c.post(first) {
+				report("", 0, errors.New(c.st.Notice))
+				return
+			}
+			c.notePosted(room)
 		}
 		report(room, 0, nil)
 	})

@@ -27,6 +27,7 @@ type Input struct {
 	views          Views                // for the lines that wait in a destination
 	skipped        *pending.Destination // the place chosen before the last one, if the user left it while it was opening
 	recalled       pending.NotSent      // the entry that /retry has last moved into the input
+	previous       *pending.Written     // of the last line that the user has entered
 	waits          []wait               // oldest first
 	rooms          roomListLoading
 	isLookingAhead bool // see lookAhead
@@ -43,6 +44,7 @@ func (q *Input) resolver(st state.State) command.Resolver {
 // resolve returns what a line does if the user enters it now. sight has what only the draft can tell.
 func (q *Input) resolve(line string, sight pending.Sight) pending.Intent {
 	resolver, d := q.resolver(*q.st), q.st.Pending.Destination()
+	sight.Previous = q.previous
 	sight.IsSending = d != nil || q.st.Current().HasPending()
 	resolver.LacksHistory = resolver.LacksHistory || q.lastWaiting() != nil
 	if d.IsElsewhere() {
@@ -103,7 +105,8 @@ func isForOpeningPlace(line pending.Intent) bool {
 }
 
 func (q *Input) enter(intent pending.Intent, views Views) bool {
-	q.views = views
+	q.views, q.previous = views, &pending.Written{}
+	intent.Written = q.previous
 	d := q.st.Pending.Destination()
 	waits := intent.Waits() || q.mayOvertake(intent, nil)
 	switch {
@@ -266,9 +269,6 @@ func (q *Input) dropLine(d *pending.Destination, reason string) {
 	}
 	q.st.Pending.KeepLine(d, q.st.Label(d.Room), d.Lines[0])
 	d.Lines = d.Lines[1:]
-	for i := range d.Lines {
-		d.Lines[i].Sight.FollowsFailure = true
-	}
 }
 
 func (q *Input) awaitLookup(d *pending.Destination, st state.State, query pending.Lookup) {

@@ -23,9 +23,12 @@ func TestEditBehindAQuestionSparesTheOlderMessage(t *testing.T) {
 		a.SetView(View{Room: "go", Messages: loadedRecords(a.st)})
 		a.typed(" /topic typo\n/edit fixed\n")
 		a.input.Cancel()
-		want := []pending.NotSent{{For: "#go", Line: " /topic typo"}, {For: "#go", Line: "/edit fixed", Room: "go"}}
+		want := []pending.NotSent{{For: "#go", Line: " /topic typo"}}
 		if !slices.Equal(a.st.Pending.NotSent(), want) {
 			t.Errorf("not sent: %q, want %q", a.st.Pending.NotSent(), want)
+		}
+		if question, _ := a.st.Pending.Destination().Question(); question.Typed != "/edit fixed" {
+			t.Errorf("got the question %+v, want one about the edit", question)
 		}
 	})
 }

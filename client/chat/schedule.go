@@ -43,7 +43,6 @@ type Scheduler struct {
 	IsNew   bool                                // ID has never been sent
 	Entered time.Time                           // the server's time at the first attempt, from which "2h" counts
 	Address func(client.Pending) client.Pending // makes a new message a reply, in place of the open thread
-	Noted   func(note comms.Record)             // calls state.State.WithScheduledNote; it runs on the event loop
 }
 
 // now returns the server's time, so that a wrong clock on the device does not change a delay.
@@ -91,20 +90,6 @@ func (sc Scheduler) Action(args string, line command.ScheduleLine) *pending.Acti
 	return a
 }
 
-// Track returns st after the user has entered a line, even an invalid one; see state.State.ScheduledRefusal.
-func (sc Scheduler) Track(st state.State, line command.ScheduleLine) state.State {
-	var last state.Scheduling
-	switch line.Action {
-	case command.ScheduleList:
-		return st
-	case command.ScheduleNew:
-		last = sc.State.NewScheduling(sc.ID)
-	default:
-		last = sc.State.ChangedScheduling(line.Seq)
-	}
-	return st.Update(sc.State.Active, func(r *state.Room) { r.Scheduling = last })
-}
-
 // add schedules a new message.
 func (sc Scheduler) add(ctx context.Context, s *client.Session, line command.ScheduleLine) (notice string, err error) {
 	message := client.Pending{Room: sc.State.Active, Kind: comms.KindMessage, Content: line.Text}
@@ -121,9 +106,6 @@ func (sc Scheduler) add(ctx context.Context, s *client.Session, line command.Sch
 	note, err := sc.postNote(ctx, s, text)
 	if err != nil {
 		return "", err
-	}
-	if sc.Noted != nil {
-		sc.Effects.Deliver(func() { sc.Noted(note.Record) })
 	}
 	entry := schedule.Entry{
 		Seq: note.Seq, Notes: note.Room, NoteTime: note.Time, Due: line.Due.UnixMilli(), Stage: schedule.Waiting, If: schedule.IfNew,

@@ -11,7 +11,6 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
-	"positivity-exchange/comms"
 )
 
 // Scheduling and cancelling must survive a bad connection, as sending and deleting do. This file runs /schedule as an
@@ -28,7 +27,6 @@ func (c *commands) Schedule(args string) bool {
 	}
 	line, err := sc.Parse(args)
 	if err != nil {
-		*c.st = sc.Track(*c.st, line)
 		return c.refuse("%v", err)
 	}
 	c.runSchedule(sc, args, line, func(error) {})
@@ -53,7 +51,6 @@ func (s *outgoingRunner) Schedule(args string) bool {
 	}
 	line, err := sc.Parse(args)
 	if err != nil {
-		*s.st = sc.Track(*s.st, line)
 		return s.refuse("%v", err)
 	}
 	report := s.deviceOutbox.postpone()
@@ -87,7 +84,6 @@ func (c *commands) scheduler(st state.State) Scheduler {
 			c.joinUnopened(notes)
 		}
 	}
-	sc.Noted = func(note comms.Record) { *c.st = c.st.WithScheduledNote(st.Active, note) }
 	return sc
 }
 
@@ -103,8 +99,10 @@ func (c *commands) runSchedule(sc Scheduler, args string, line command.ScheduleL
 		c.queryThen(command.QueryOptions{}, request, done)
 		return
 	}
-	*c.st = sc.Track(*c.st, line)
 	action := sc.Action(args, line)
+	if line.Action == command.ScheduleNew {
+		c.written.Set(pending.Written{Action: action})
+	}
 	var notice command.Lines
 	run := func(ctx context.Context) (err error) {
 		notice, err = request(ctx, s)

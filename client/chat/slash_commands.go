@@ -3,6 +3,7 @@ package chat
 import (
 	"time"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
@@ -27,10 +28,13 @@ type commands struct {
 	destination *pending.Destination // where the line has waited; nil if it runs at once
 	selected    uint64               // the selection when that line was entered
 	typed       string               // the line that is running
+	written     *pending.Written     // of that line; nil if a device has entered it
 }
 
 // runIntent runs a resolved line, and reports whether it was accepted.
 func (c *commands) runIntent(intent pending.Intent) bool {
+	c.written = intent.Written
+	intent.NoteEdit()
 	if intent.Revises != (pending.Revision{}) {
 		return c.revise(c.State().Active, intent.Revises)
 	}
@@ -40,6 +44,17 @@ func (c *commands) runIntent(intent pending.Intent) bool {
 	}
 	return command.Run(c, intent.Line)
 }
+
+// Post posts a record of the running line.
+func (c *commands) Post(p client.Pending) bool {
+	isAccepted := c.Controller.Post(p)
+	if isAccepted {
+		c.notePosted(p.Room)
+	}
+	return isAccepted
+}
+
+func (c *commands) notePosted(room string) { c.written.Set(pending.Written{ID: c.st.LastQueued(room)}) }
 
 // revise takes back a message or an upload of a room.
 func (c *commands) revise(room string, change pending.Revision) bool {

@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 // The golden file shows in a review what a change to the command table does.
 func TestCommandBehaviourMatchesGoldenFile(t *testing.T) {
 	var got strings.Builder
-	s, sight := office(t), pending.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
+	s, sight := office(t), pending.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6, Previous: wrote("ada5")}
 	for _, c := range syntax.Commands() {
 		for _, args := range []string{"", " bob", " bob 1h", " 4", " #4 bob", " #go x"} {
 			typed := "/" + c.Name + args

@@ -46,8 +46,11 @@ func (r Resolver) Resolve(typed string, sight pending.Sight) (intent pending.Int
 	r.State.Chosen, r.State.ChosenID = sight.Selected, sight.SelectedID
 	r.State = r.State.Update(r.State.Active, func(room *state.Room) { room.CommandAt = sight.Newest })
 	intent = r.resolve(typed, sight)
-	if intent.Lookup.IsForMessage() { // Later messages must not change the target.
+	switch { // Later messages must not change the target.
+	case intent.Lookup.IsForMessage():
 		sight.Selected, sight.SelectedID = pending.Unstored, intent.Lookup.Name
+	case intent.Options != nil && intent.Message != "" && intent.Seq == 0:
+		sight.Selected, sight.SelectedID = pending.Unstored, intent.Message
 	}
 	intent.Typed, intent.Sight, intent.Does = typed, sight, textio.OneLine(intent.Does)
 	if intent.Line == "" {
@@ -65,11 +68,12 @@ func (r Resolver) Resolve(typed string, sight pending.Sight) (intent pending.Int
 // Continue resolves a line again after its lookup, or with the option that the user has chosen.
 func (r Resolver) Continue(intent pending.Intent, chosen pending.Option) pending.Intent {
 	next := pending.Intent{Line: chosen.Line, Sight: pending.Sight{Selected: intent.Sight.Selected}, Opens: Opens(chosen.Line)}
+	next.Message = intent.Message
 	if !chosen.IsExact {
 		intent.Sight.IsPasted = false
 		next = r.Resolve(chosen.Line, intent.Sight)
 	}
-	next.Typed = intent.Typed
+	next.Typed, next.Written = intent.Typed, intent.Written
 	return next
 }
 

@@ -58,10 +58,15 @@ func (r Resolver) resolveInForecast(line syntax.Parsed, typed string, sight pend
 		return pending.Intent{Line: explicit(line.Command, l.Root(), "")}
 	case line.Command == "edit" && line.Args == "":
 		return pending.Intent{Does: intent.Does} // Run rejects the line.
-	case rewrites(line) && intent.Options == nil && room.CanTakeBack(l.ID):
-		return pending.Intent{Does: intent.Does, Revises: pending.Revision{ID: l.ID, Text: syntax.Content(line.Args)}}
-	case rewrites(line) && intent.Options == nil:
-		return pending.Intent{Does: intent.Does, Lookup: pending.AwaitChangeable.Of(l.ID), CanPark: true}
+	case !rewrites(line), intent.Seq == 0: // The question, if any, is about a number.
+	case intent.Options != nil:
+		confirm := pending.Option{Label: intent.Options[0].Label, Line: typed}
+		return pending.Intent{Does: intent.Does, Message: intent.Message, Options: []pending.Option{confirm}}
+	case room.CanTakeBack(l.ID):
+		revision := pending.Revision{ID: l.ID, Text: syntax.Content(line.Args)}
+		return pending.Intent{Does: intent.Does, Message: intent.Message, Revises: revision}
+	default:
+		return pending.Intent{Does: intent.Does, Message: intent.Message, Lookup: pending.AwaitChangeable.Of(l.ID), CanPark: true}
 	}
 	return pending.Intent{Lookup: pending.AwaitStored.Of(l.ID), Does: intent.Does, CanPark: line.ChangesMessage() && intent.Options == nil}
 }
@@ -71,25 +76,30 @@ func rewrites(line syntax.Parsed) bool {
 	return line.Row().Target == syntax.OwnMessage && line.HasText() != comms.IsBlank(line.Args)
 }
 
-// resolveTakeBack resolves an /edit or /delete whose target the forecast lacks: an upload, a waiting /schedule, a rejected
-// message, or the message for which the line has been parked.
+// resolveTakeBack resolves an /edit or /delete whose target the forecast lacks: the previous line's upload, waiting
+// /schedule or rejected message, or the message for which the line has been parked.
 func (r Resolver) resolveTakeBack(line syntax.Parsed, sight pending.Sight) (_ pending.Intent, ok bool) {
-	target := pending.Revision{ID: sight.SelectedID}
-	if sight.Selected == 0 {
-		target = r.State.LastUnposted()
+	room, text := r.State.Current(), syntax.Content(line.Args)
+	target := sight.Previous.Get()
+	if sight.Selected != 0 {
+		target = pending.Written{ID: sight.SelectedID}
+	} else if room.IsSending(target.ID) { // The forecast has it.
+		return pending.Intent{}, false
 	}
-	target.Text = syntax.Content(line.Args)
-	scheduling := r.State.UntransmittedScheduling()
+	action := target.Action
+	isPendingHere := slices.Contains(r.State.Pending.ActionsIn(room.Name), action) && action.Input.Thread == room.Thread.Root
 	switch {
-	case !rewrites(line), sight.FollowsFailure && sight.Selected == 0:
-	case scheduling != nil && sight.Selected == 0 && target.Text == "":
-		return pending.Intent{Does: "Take back your waiting /schedule", Revises: pending.Revision{Action: scheduling}}, true
-	case target.Action != nil && target.Text != "":
+	case !rewrites(line):
+	case room.CanTakeBack(target.ID):
+		does := line.Row().Shows + " your unsent message"
+		return pending.Intent{Does: does, Message: target.ID, Revises: pending.Revision{ID: target.ID, Text: text}}, true
+	case !isPendingHere:
+	case action.Kind == pending.ActionUpload && text != "":
 		return refusal("your last message is still being uploaded; /delete cancels it"), true
-	case target.Action != nil:
-		return pending.Intent{Does: "Cancel the upload", Revises: target}, true
-	case r.State.Current().CanTakeBack(target.ID):
-		return pending.Intent{Does: line.Row().Shows + " your unsent message", Revises: target}, true
+	case action.Kind == pending.ActionUpload:
+		return pending.Intent{Does: "Cancel the upload", Revises: pending.Revision{Action: action}}, true
+	case text == "" && action.Stage == pending.Untransmitted && !action.Input.Unsure:
+		return pending.Intent{Does: "Take back your waiting /schedule", Revises: pending.Revision{Action: action}}, true
 	}
 	return pending.Intent{}, false
 }
@@ -119,11 +129,10 @@ func (r Resolver) resolveMessage(line syntax.Parsed, sight pending.Sight) pendin
 	// The number is either a message or the first word of the text.
 	numbered := r.withMessage(line, number, text, sight)
 	l, _ := r.State.Current().MessageOf(number)
-	meansScheduled := implied.IsRefused && implied.Does == r.State.ScheduledRefusal(line.Command)
 	switch {
 	case numbered.Lookup.IsNeeded():
 		return pending.Intent{Lookup: numbered.Lookup}
-	case line.Row().Target == syntax.OwnMessage && !l.Mine, implied.Does == state.TargetIsGone, meansScheduled:
+	case line.Row().Target == syntax.OwnMessage && !l.Mine, implied.Does == state.TargetIsGone:
 		return implied
 	case numbered.IsRefused && numbered.Does != state.TargetIsGone:
 		return implied
@@ -148,12 +157,6 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight pending.Sight) pe
 	switch line.Row().Target {
 	case syntax.OwnMessage:
 		l, refused = r.State.EditTarget(line.Command)
-		if sight.FollowsFailure && sight.Selected == 0 {
-			refused = "your last line was not sent; to change an older message, give its number"
-		}
-		if sight.Selected == 0 {
-			refused = cmp.Or(r.State.ScheduledRefusal(line.Command), refused)
-		}
 	case syntax.MessageForUser:
 		l, refused = r.State.ReplyTarget(0)
 	case syntax.OthersMessage:
@@ -167,14 +170,13 @@ func (r Resolver) withImpliedMessage(line syntax.Parsed, sight pending.Sight) pe
 	if refused != "" {
 		return refusal("%s", refused)
 	}
-	// Another of the user's devices may have changed which message is the user's last.
-	room := r.State.Current()
-	isNewer := l.Seq > sight.Newest && l.Seq > room.LastPosted
-	if sight.Newest > 0 && sight.Selected == 0 && isNewer {
+	// withMessage asks about an edit or a deletion unless its message is on the screen.
+	isFromPreviousLine := l.ID != "" && state.MessageID(l.ID) == sight.Previous.Get().ID
+	wasUnnumbered := l.Seq == r.State.Current().LastPosted && l.Seq > sight.Newest && (sight.Newest > 0 || sight.IsSending)
+	switch {
+	case sight.Selected == 0 && !isFromPreviousLine: // See pending.Written.
 		sight.OnScreen = nil
-	}
-	// The screen had no number for a message that was stored while the user typed, or while the line waited.
-	if l.Seq == room.LastPosted && l.Seq > sight.Newest && (sight.Newest > 0 || sight.IsSending) {
+	case wasUnnumbered: // It was stored while the user typed, or while the line waited.
 		sight.OnScreen = []uint64{l.Seq}
 	}
 	return r.withMessage(line, l.Seq, line.Args, sight)
@@ -207,6 +209,9 @@ func (r Resolver) withMessage(line syntax.Parsed, seq uint64, text string, sight
 		return intent // Run or the shard decides.
 	}
 	intent.Does, intent.Seq = r.describeAction(line, l), l.Seq
+	if destroys {
+		intent.Message = state.MessageID(l.ID)
+	}
 	isComplete := line.HasText() != comms.IsBlank(text) // Otherwise Run explains the usage.
 	if destroys && isComplete && !slices.Contains(sight.OnScreen, l.Seq) {
 		intent.Does += "?"

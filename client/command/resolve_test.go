@@ -68,8 +68,11 @@ func outcome(intent pending.Intent) string {
 	return "asks: " + strings.Join(lines, " | ")
 }
 
+// wrote returns the result of a line that has posted or edited the message with an ID.
+func wrote(id string) *pending.Written { return &pending.Written{ID: id} }
+
 func TestResolve(t *testing.T) {
-	sight := pending.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
+	sight := pending.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6, Previous: wrote("ada5")}
 	for typed, want := range map[string]string{
 		"hello":           "hello | ",
 		"Thanks, all":     "Thanks, all | ",
@@ -234,7 +237,10 @@ func TestArrivalsDoNotChangeTheTarget(t *testing.T) {
 		"unrelated to a reply":   {changeRecord("bob", comms.DeletionOf(6), 7), "/reply yes", "/reply #3 yes"},
 		"unrelated to an edit":   {changeRecord("bob", comms.DeletionOf(6), 7), "/edit new", "/edit #5 new"},
 	} {
-		sight := pending.Sight{OnScreen: []uint64{3, 4, 5, 6, 7}, Newest: 6}
+		sight := pending.Sight{OnScreen: []uint64{3, 4, 5, 6, 7}, Newest: 6, Previous: wrote("ada5")}
+		if c.arrival.Mine {
+			sight.Previous = wrote(c.arrival.ID)
+		}
 		if got := outcome(resolved(t, office(t).Apply(c.arrival), c.typed, sight)); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
@@ -343,7 +349,7 @@ func TestCommandWaitsForTheMessageThatIsBeingSent(t *testing.T) {
 	s = s.Queue(client.Pending{Room: s.Active, ID: "x.1", Content: "typo"})
 	for _, typed := range []string{"/edit new", "/delete", "/pin", "/later"} {
 		resolver := Resolver{State: s, Zone: time.UTC}
-		intent := resolver.Resolve(typed, pending.Sight{})
+		intent := resolver.Resolve(typed, pending.Sight{Previous: wrote("x.1")})
 		if !intent.Lookup.IsForMessage() || intent.Lookup.Name != "x.1" || !strings.Contains(intent.Does, "typo") {
 			t.Errorf("%s: got %+v, want a wait for the message", typed, intent)
 		}
@@ -354,11 +360,24 @@ func TestCommandWaitsForTheMessageThatIsBeingSent(t *testing.T) {
 	}
 }
 
+func TestQuestionAboutAnUnsentMessageKeepsItsTarget(t *testing.T) {
+	s := office(t).QueueNew(client.Pending{Room: "go", ID: "first", Content: "typo"})
+	question := Resolver{State: s, Zone: time.UTC}.Resolve("/edit new", pending.Sight{})
+	if question.Options == nil || !strings.Contains(question.Does, "typo") {
+		t.Fatalf("got %+v, want a question about the unsent message", question)
+	}
+	s = s.QueueNew(client.Pending{Room: "go", ID: "second", Content: "later"})
+	got := Resolver{State: s, Zone: time.UTC}.Continue(question, question.Options[0])
+	if want := (pending.Revision{ID: "first", Text: "new"}); got.Revises != want {
+		t.Errorf("got %+v, want the revision %+v", got, want)
+	}
+}
+
 func TestOwnDeletionDoesNotRefuseTheNextCommand(t *testing.T) {
 	s := office(t).Apply(changeRecord("ada", comms.DeletionOf(5), 7))
 	s.Current().DeletedHere = comms.Spans{{5, 5}}
 	sight := pending.Sight{OnScreen: []uint64{3, 4, 5, 6}, Newest: 6}
-	if got := outcome(resolved(t, s, "/edit new", sight)); !strings.HasPrefix(got, "/edit #4 new") {
-		t.Errorf("got %s, want an edit of #4", got)
+	if got := outcome(resolved(t, s, "/edit new", sight)); got != "asks: /edit #4 new" {
+		t.Errorf("got %s, want a question about #4", got)
 	}
 }

@@ -76,7 +76,10 @@ func (p *lineClient) enter(line string) {
 		p.Say("not sent: %s; %s", line, p.chooseRoomHint())
 	default:
 		p.lastTarget = 0
-		p.pursue(p.resolver().Resolve(line, p.sight()))
+		intent := p.resolver().Resolve(line, p.sight())
+		p.written = &pending.Written{}
+		intent.Written = p.written
+		p.pursue(intent)
 		p.firstChange = 0
 	}
 }
@@ -84,6 +87,9 @@ func (p *lineClient) enter(line string) {
 // pursue runs a resolved line, after its lookup or its question.
 func (p *lineClient) pursue(intent pending.Intent) {
 	p.lastTarget = cmp.Or(intent.Seq, p.lastTarget)
+	if intent.CanPark || !intent.Waits() {
+		intent.NoteEdit()
+	}
 	giveUp := func(reason string) {
 		p.Say("%s", reason)
 		if intent.Opens != "" {
@@ -225,7 +231,7 @@ func (p *lineClient) resolver() command.Resolver {
 
 // sight treats the messages among the last pageSize lines of output as being on the screen.
 func (p *lineClient) sight() (sight pending.Sight) {
-	sight.Changed = p.firstChange
+	sight.Changed, sight.Previous = p.firstChange, p.written
 	for _, m := range p.printed {
 		if m.Room == p.st.Active {
 			sight.OnScreen = append(sight.OnScreen, m.Seq)

@@ -162,9 +162,10 @@ type lineClient struct {
 	hasNamesakes      bool                        // the user has asked for a name that several rooms have, so no room opens by itself
 	printed           [pageSize]state.SentMessage // the last lines of output, as a ring; see sight
 	linesPrinted      int
-	lastTarget        uint64       // the message that the last line has named
-	firstChange       uint64       // see noteChange
-	unprintedProfiles people.Cache // the display names that commands accept if the output has none
+	lastTarget        uint64           // the message that the last line has named
+	written           *pending.Written // of the last line; nil in a script
+	firstChange       uint64           // see noteChange
+	unprintedProfiles people.Cache     // the display names that commands accept if the output has none
 
 	linesRead       int    // number of the last input line
 	skippedLine     int    // number of the last discarded line, whose remaining parts are discarded too

@@ -6,19 +6,15 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
-	"positivity-exchange/comms"
+	"positivity-exchange/client/state/pending"
 )
 
 // Schedule runs /schedule. A failure makes a script exit with an error, like a message that was not sent.
 func (p *lineClient) Schedule(args string) bool {
 	p.withZone(func() {
 		sc := chat.Scheduler{State: p.State(), Zone: p.location(), Clock: "15:04", Effects: &p.effects, Join: p.joinNotes}
-		sc.Noted = func(note comms.Record) { p.st = p.st.WithScheduledNote(sc.State.Active, note) }
 		sc.ID, sc.IsNew = p.ids.Next(), true
 		line, err := sc.Parse(args)
-		if !p.Script {
-			p.st = sc.Track(p.st, line)
-		}
 		if err == nil {
 			p.runSchedule(sc, args, line)
 			return
@@ -48,7 +44,11 @@ func (p *lineClient) runSchedule(sc chat.Scheduler, args string, line command.Sc
 		}
 	}
 	if !p.Script {
-		p.addAction(sc.Action(args, line), chat.Job{Run: run, Then: show})
+		action := sc.Action(args, line)
+		if line.Action == command.ScheduleNew {
+			p.written.Set(pending.Written{Action: action})
+		}
+		p.addAction(action, chat.Job{Run: run, Then: show})
 		return
 	}
 	p.request(func(ctx context.Context) func() {

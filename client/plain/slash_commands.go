@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/linktext"
@@ -52,6 +53,7 @@ func (p *lineClient) Post(record client.Pending) bool {
 		record = state.WithHere(record)
 	}
 	if err = p.submit(record); err == nil {
+		p.written.Set(pending.Written{ID: p.st.LastQueued(record.Room)})
 		if r := p.st.Room(record.Room); r != nil && r.Name != p.st.Active && p.st.ExternalNotice(r) != "" && !p.Script {
 			p.Say("%s: %s", p.st.Label(r.Name), p.st.ExternalNotice(r))
 		}

@@ -126,11 +126,12 @@ func (s State) EditTarget(command string) (l Line, refused string) {
 	}
 	l = s.NewestInView(func(l Line) bool { return l.Mine })
 	mayBeOlder := l.Seq == 0 && r.Thread.Root == 0 && !r.HasOldest()
+	hasFailedSince := func(other Line) bool { return other.Mark == Failed && l.Seq <= max(other.Seen, other.After) }
 	switch {
 	case r.viewMissesAfter(l.Seq) || mayBeOlder:
 		refused = fmt.Sprintf("your last message may not be loaded yet; give the message number, as in /%s #1234", command)
-	case r.HasPending(), s.LastUnposted().ID != "":
-		refused = "your last message is still being sent; to change an older message, give its number, as in /" + command + " #1234"
+	case r.HasPending(), slices.ContainsFunc(r.Waiting, hasFailedSince):
+		refused = "your last message is not posted; to change an older message, give its number, as in /" + command + " #1234"
 	case l.Seq == 0:
 		refused = "you have no message to edit or delete in this " + s.viewName()
 	}

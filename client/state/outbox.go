@@ -132,6 +132,15 @@ func (s State) LoggedOut() State {
 	return s
 }
 
+// LastQueued returns the ID of the message that was queued last in a room, or "" if none waits there.
+func (s State) LastQueued(room string) string {
+	r := s.Room(room)
+	if r == nil || len(r.Waiting) == 0 {
+		return ""
+	}
+	return MessageID(r.Waiting[len(r.Waiting)-1].ID)
+}
+
 // HasPending reports whether any room has a record that is awaiting acknowledgement.
 func (s State) HasPending() bool {
 	return slices.ContainsFunc(s.Rooms, (*Room).HasPending)

@@ -28,7 +28,6 @@ type Room struct {
 	Thread  Thread         // the open thread; see SetThread
 
 	Slow        SlowMode
-	Scheduling  Scheduling
 	DeletedHere comms.Spans // the messages that this client has deleted
 
 	otherDrafts    map[uint64]lineedit.Input // drafts other than Draft, by the root of their thread; 0 is the room itself

@@ -70,8 +70,6 @@ type SavedRoom struct {
 	Archived bool   `json:"archived,omitempty"`
 	// Audience marks the room while the client is offline. Older versions of px drop it.
 	Audience comms.Audience `json:"audience,omitzero"`
-	// Scheduling is set only while it affects /edit and /delete. Older versions of px drop it.
-	Scheduling Scheduling `json:"scheduling,omitzero"`
 }
 
 // SavedMessage is an unacknowledged record.
@@ -178,11 +176,7 @@ func (s State) Save() Saved {
 		saved.Inputs, saved.InputRooms, saved.InputMessages = append(saved.Inputs, line.Text), append(saved.InputRooms, line.Room), append(saved.InputMessages, line.Message)
 	}
 	for _, r := range s.Rooms {
-		one := r.save()
-		if last := r.Scheduling; s.isRecent(last) {
-			one.Scheduling = Scheduling{At: last.At, Thread: last.Thread, After: last.After, NoteTime: last.NoteTime}
-		}
-		if !reflect.ValueOf(one).IsZero() {
+		if one := r.save(); !reflect.ValueOf(one).IsZero() {
 			saved.Rooms[r.Name] = one
 		}
 		for _, l := range r.Waiting {
@@ -277,7 +271,6 @@ func (s Saved) inputHistory() (lines []SentLine) {
 
 // restore loads a room's saved state.
 func (r *Room) restore(saved SavedRoom) {
-	r.Scheduling = saved.Scheduling
 	r.Draft = lineedit.NewInput(saved.Draft)
 	if saved.Aside != "" {
 		r.Draft = lineedit.NewInput(saved.Aside).Command(saved.Draft)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"positivity-exchange/client/state/pending"
-	"positivity-exchange/comms"
 )
 
 // A message that is posted and then deleted still notifies its readers with its text. This file changes the messages
@@ -106,26 +105,4 @@ func (s State) Copied(room, id string) State {
 // AwaitChange records that an edit or a deletion waits for a message.
 func (s State) AwaitChange(room, id string) State {
 	return s.updateWaiting(room, func(l *Line) { l.HasChange = l.HasChange || MessageID(l.ID) == MessageID(id) })
-}
-
-// LastUnposted returns the upload or the rejected message that the user has entered last in the view, if no other
-// message follows it. Neither is in the Forecast.
-func (s State) LastUnposted() (target pending.Revision) {
-	r := s.Current()
-	last := s.Forecast().NewestInView(func(l Line) bool { return l.Mine })
-	lastAt := slices.IndexFunc(r.Waiting, func(l Line) bool { return l.ID == last.ID })
-	for i, l := range r.Waiting {
-		isInView := l.Root() == r.Thread.Root || (r.Thread.Root == 0 && (s.LineMode || !l.Fields.InThread()))
-		isLater := last.Seq <= max(l.Seen, l.After) || (lastAt >= 0 && lastAt < i)
-		if l.Mark == Failed && l.Kind == comms.KindMessage && isInView && isLater {
-			target = pending.Revision{ID: l.ID}
-		}
-	}
-	for _, a := range s.Pending.ActionsIn(r.Name) {
-		isLater := last.Seq <= min(a.After, r.Last) || slices.Contains(a.Follows, MessageID(last.ID))
-		if a.Kind == pending.ActionUpload && a.Input.Thread == r.Thread.Root && isLater {
-			target = pending.Revision{Action: a}
-		}
-	}
-	return target
 }

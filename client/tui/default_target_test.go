@@ -33,6 +33,9 @@ func TestCommandWithoutANumber(t *testing.T) {
 			u := newRandomUser(t, 0)
 			u.server.takeTargets()
 			u.types("%s", c.keys)
+			if u.app.chat.Input().Pick(1) {
+				u.types("\n")
+			}
 			want := []target{{"go", c.want}}
 			if c.want == 0 {
 				want = nil
@@ -48,13 +51,11 @@ func TestCommandWithoutANumber(t *testing.T) {
 func TestCommandSentFromAThreadActsThere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		u := newRandomUser(t, 0)
-		u.server.takeTargets()
 		root := comms.Answer{User: "wei", Seq: 1}
 		sight := pending.Sight{OnScreen: []uint64{1, 3}}
-		u.app.chat.Send(chat.Outgoing{Room: "go", Line: "/delete", ID: "a", ReplyTo: root, InThread: true, Sight: sight}, u.app)
-		u.wait()
-		if got, want := u.server.takeTargets(), []target{{"go", 3}}; !slices.Equal(got, want) {
-			t.Errorf("deleted %v, want %v", got, want)
+		line := chat.Outgoing{Room: "go", Line: "/delete", ID: "a", ReplyTo: root, InThread: true, Sight: sight}
+		if got := u.app.chat.Describe(line).Seq; got != 3 {
+			t.Errorf("the line means message %d, want 3", got)
 		}
 	})
 }

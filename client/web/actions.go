@@ -31,6 +31,8 @@ func (s *session) act(a action) {
 	switch a.Do {
 	case "send":
 		s.send(a)
+	case "disconnect":
+		s.handler.disconnectPage(sessionKey{s.key, a.Page})
 	case "open":
 		s.open(a)
 	case "go":

@@ -302,3 +302,16 @@ func (h *Handler) sessionFor(r *http.Request, hello action) (*session, frame) {
 	})
 	return s, frame{}
 }
+
+// disconnectPage closes the connection of a page, whose session then drops its edits; see chat.Controller.ResetDevice.
+func (h *Handler) disconnectPage(key sessionKey) {
+	h.mu.Lock()
+	s := h.sessions[key]
+	h.mu.Unlock()
+	if s == nil {
+		return
+	}
+	if conn := s.conn.Load(); conn != nil {
+		conn.CloseNow()
+	}
+}

@@ -29,6 +29,11 @@ type question struct {
 	Text    string           `json:"text"`
 	Seq     uint64           `json:"seq"`
 	Options []pending.Option `json:"options"`
+	Message unsentMessage    `json:"message,omitzero"` // set if the question is about a message that has no number yet
+}
+
+type unsentMessage struct {
+	ID string `json:"id"`
 }
 
 // outgoing returns the line of a "send" or "describe" action.
@@ -121,6 +126,10 @@ func (s *session) takeOutcomes() {
 		if s.next.Questions == nil {
 			s.next.Questions = map[string]question{}
 		}
-		s.next.Questions[outcome.ID] = question{asked.Does, asked.Seq, asked.Options}
+		q := question{Text: asked.Does, Seq: asked.Seq, Options: asked.Options}
+		if asked.Seq == 0 {
+			q.Message.ID = asked.Message
+		}
+		s.next.Questions[outcome.ID] = q
 	}
 }

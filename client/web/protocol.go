@@ -21,7 +21,7 @@ type action struct {
 
 	// The first action of a connection is "hello". Its Text is the name to log in with, perhaps followed by a code; if
 	// it is empty, the cookie decides. Its Seq is the lowest visible message, if the page is scrolled back.
-	Page   string // identifies the page among those of its browser
+	Page   string // identifies the page among those of its browser; "disconnect": the one whose entries this page has adopted
 	Build  string // the build that served the page
 	Zone   string // IANA name of the browser's time zone
 	Hour12 bool   // the browser's locale has a 12-hour clock
@@ -172,9 +172,6 @@ type pageState struct {
 	// The line above the input of the room, and of its open thread, that opens the list of scheduled messages.
 	Scheduled         string `json:"scheduled,omitempty"`
 	ScheduledInThread string `json:"scheduledInThread,omitempty"`
-	// The user has last written a /schedule in the room, or in its open thread; see state.State.ScheduledRefusal.
-	FollowsScheduling         bool `json:"followsScheduling,omitempty"`
-	FollowsSchedulingInThread bool `json:"followsSchedulingInThread,omitempty"`
 }
 
 // scrollRequest moves the page's viewport.

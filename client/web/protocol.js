@@ -36,8 +36,6 @@
  * @property {string} [noRooms]
  * @property {string} [scheduled]
  * @property {string} [scheduledInThread]
- * @property {boolean} [followsScheduling]
- * @property {boolean} [followsSchedulingInThread]
  */
 
 /** @typedef {{room: string, label: string}} RoomLink */
@@ -50,10 +48,10 @@
 /** @typedef {{user: string, seq: number, time?: number, id?: string}} Reply */
 /** @typedef {RoomLink & {seq: number, thread?: Reply}} OpenedPlace */
 /** @typedef {{seq: number, id?: string}} MessageRef a message by its number, or by its entry's ID while that number is 0 */
-/** @typedef {{onScreen: number[], unsent?: string[], newest: number, isBlank: boolean, isPasted?: boolean}} Sight */
+/** @typedef {{onScreen: number[], unsent?: string[], newest: number, isBlank: boolean, isPasted?: boolean, previous?: {id: string}}} Sight */
 /** @typedef {{room: string, text: string, does: string, seq: number, line: string, fix: string}} Description */
 /** @typedef {{label: string, line: string, exact: boolean}} Option */
-/** @typedef {{text: string, seq: number, options: Option[]}} Question */
+/** @typedef {{text: string, seq: number, options: Option[], message?: MessageRef}} Question with message, it confirms a change of that */
 
 /**
  * @typedef {object} Frame
@@ -119,7 +117,7 @@
  * @property {string} [after] ID of the file with which it forms one message
  * @property {boolean} [isNew] the next attempt counts as its first
  * @property {string} [sentBy] the ID of the only page that has sent it, "several", or "" if none has. It is never reset.
- * @property {string} [heldBy] the ID of the open page that has last sent it, or tried to; see other_tabs.js
+ * @property {string} [heldBy] the ID of the only page that may send it; see other_tabs.js
  * @property {boolean} [command] it is a slash command
  * @property {boolean} [repeat] it is a command that may be sent again, as every message may
  * @property {boolean} [opens] it is a command that opens a room

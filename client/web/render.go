@@ -173,10 +173,8 @@ func (s *session) renderChat() pageState {
 	page.Moderates, page.CanPin = s.isOwner(), s.canPin()
 	page.External, page.Readers = s.st.Server.External, oneLine(s.st.ExternalNotice(r))
 	page.Scheduled = s.st.ScheduledLine(0, s.formatDue)
-	page.FollowsScheduling = s.st.FollowsScheduling(0)
 	if r.Thread.Root != 0 {
 		page.ScheduledInThread = s.st.ScheduledLine(r.Thread.Root, s.formatDue)
-		page.FollowsSchedulingInThread = s.st.FollowsScheduling(r.Thread.Root)
 	}
 	if s.st.HasNoRooms() {
 		page.NoRooms = state.NoRoomsText

@@ -170,14 +170,6 @@ func Compare(a, b Entry) int { return cmp.Or(cmp.Compare(a.Due, b.Due), cmp.Comp
 // MessageID returns the ID under which every attempt posts the message.
 func (e Entry) MessageID() string { return fmt.Sprint(IDPrefix, e.Seq, "-", e.NoteTime) }
 
-// NoteTimeOf returns the NoteTime in a MessageID. ok is false if id is not that of a scheduled message.
-func NoteTimeOf(id string) (noteTime int64, ok bool) {
-	rest, hasPrefix := strings.CutPrefix(id, IDPrefix)
-	_, number, _ := strings.Cut(rest, "-")
-	noteTime, err := strconv.ParseInt(number, 10, 64)
-	return noteTime, hasPrefix && err == nil
-}
-
 // IsUnsent reports whether the entry belongs in its author's list of scheduled messages.
 func (e Entry) IsUnsent() bool { return e.Stage != Absent && e.Stage != Sent }
 

@@ -3,14 +3,12 @@
 import {attachedElsewhere, attachedIn, postWithFiles, showAttachments} from './attachments.js'
 import {
 	carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn, placeIn,
-	schedulesMessage,
 } from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
 import {$, closest, input, touch} from './dom.js'
 import {asRetry, clearDraft, context, saveDraft, setContext, startsWithPaste} from './drafts.js'
 import {keepTabs, onExactWord} from './early_tabs.js'
-import {changeOf, changesLastMessage, entryOf} from './entries.js'
 import {offerCorrection, recallEntry} from './failed_entries.js'
 import {isConverting, isInCodeBlock} from './formatting.js'
 import {describe, describedLine, handleIntentKey, hasRows, sight} from './intent.js'
@@ -18,7 +16,8 @@ import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
 import {answer, discard, failEntries, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
 import {
-	changeEntry, changeOfLast, findOwn, followsScheduling, isSameMessage, lastOwnMessage, noteSubmitted,
+	changeEntry, changeFor, findOwn, impliedMessage, isSameMessage, isSureTarget, lastOwnMessage, noteSubmitted, previousEntry,
+	questionAbout,
 } from './own_messages.js'
 import {closePanel, openPanel} from './panels.js'
 import {showPosted} from './posted.js'
@@ -41,29 +40,19 @@ export function entryFor(text) {
 	const {edit, reply} = context
 	const tabs = keepTabs()
 	if (edit && !state.failure) return text ? {...changeEntry(edit, text), tabs} : askToDelete(edit)
-	const change = changeOfLast(text, tabs, lastSubmitted)
-	if (change) return change
+	const implied = impliedMessage(text)
+	if (implied && isSureTarget(implied)) return changeFor(implied, text, tabs)
 	/** @type {Entry} */
 	const entry = {...newEntry(state, text), ...targetOf(), reply, tabs, ...asRetry(text)}
 	if (!isCommand(text)) entry.target = reply?.id
 	if (isCommand(text)) Object.assign(entry, {command: true, repeat: isRepeatable(text), sight: sight()})
-	if (changesLastMessage(entry) && followsScheduling(lastSubmitted)) entry.failure = refusalAfterScheduling(entry)
+	if (implied) entry.question = questionAbout(implied, text)
 	else if (entry.command) entry.line = tabs.length ? '' : describedLine(text)
 	if (mayMeanLastMessage(text)) entry.lastOwn = lastOwnMessage()
 	if (state.failure && !placeIn(text)) entry.failure = notOpened
 	if (!state.inThread || !state.thread) return entry
 	const root = draftRoot?.seq === state.thread.seq ? draftRoot : withTime(state.thread)
 	return {...entry, reply: root, also: alsoInRoom.checked}
-}
-
-/**
- * A refused /edit or /delete is listed as not sent. In the input, a later Enter could apply it to a posted message.
- * @param {Entry} change
- */
-function refusalAfterScheduling(change) {
-	const command = changeOf(change)?.text ? 'edit' : 'cancel'
-	const forScheduled = `For a scheduled message, open Send later, or use /schedule ${command} NUMBER.`
-	return `Not sent: it follows a /schedule. ${forScheduled} A posted message has its own buttons.`
 }
 
 /** keepOpenEdit lists a changed edit as not sent, before a reply or another edit replaces it. */
@@ -77,11 +66,9 @@ function keepOpenEdit() {
 function askToDelete(message) {
 	const entry = changeEntry(message, '')
 	const options = [{label: 'Delete it', line: entry.text, exact: true}, {label: 'Keep it', line: '', exact: false}]
-	return {...entry, text: '', line: '', question: {text: 'Delete this message for everyone?', seq: message.seq, options}}
+	const question = {text: 'Delete this message for everyone?', seq: message.seq, options, message}
+	return {...entry, text: '', line: '', question}
 }
-
-/** The ID of the last message that the user has submitted. */
-let lastSubmitted = ''
 
 /** @type {Reply | null} the thread's first message, as it was displayed when the user began the draft */
 let draftRoot = null
@@ -100,6 +87,7 @@ function submit() {
 	const entry = entryFor(text)
 	const files = entry.command ? [] : attachedIn()
 	if (!text && !files.length && !entry.question) return
+	state.written = ''
 	if (!context.edit && attachedIn().length && carriesText(text)) {
 		return showNotice('Not sent: a command cannot send files. Remove them, and attach them where they should go.')
 	}
@@ -115,7 +103,10 @@ function submit() {
 		return openPanel(panel.name, panel)
 	}
 	try {
-		if (placeIn(entry.text)) return openWith(entry, clearDraft)
+		if (placeIn(entry.text)) {
+			openWith(entry, clearDraft)
+			return noteSubmitted(entry)
+		}
 		if (isPlaceholder(state.room) && needsNoRoom(text) && !isPasted) run(text, state.origin)
 		else if (entry.command) postCommand(entry)
 		else postWithFiles(entry, files)
@@ -127,12 +118,12 @@ function submit() {
 	draftRoot = null
 	describe()
 	if (!entry.command || carriesText(text)) alsoInRoom.checked = false
-	if (!entry.command || schedulesMessage(text)) lastSubmitted = entry.id
 	noteSubmitted(entry)
 	showPosted(entry)
 }
 
 onAnswer((entry, option) => {
+	const message = entry.question?.message
 	if (!option.exact && isIncomplete(entry.text.trim())) { // An unknown command may have meant another room.
 		const isBehind = (/** @type {Entry} */ other) => other.room === entry.room && other.at > entry.at && !!other.isNew
 		failEntries(state, isBehind, 'Not sent: it followed an unknown command.')
@@ -143,11 +134,14 @@ onAnswer((entry, option) => {
 	} else if (placeIn(option.line) && !option.exact && !entry.opens) {
 		discard(entry.id)
 		openWith(newEntry(state, option.line))
-	} else if (entry.target && entry.command) {
+	} else if (message) {
+		const change = {...changeFor(message, entry.text, entry.tabs ?? []), at: entry.at}
+		postCommand(change)
 		discard(entry.id)
-		postCommand(changeEntry({seq: 0, id: entry.target}, ''))
+		noteSubmitted(change)
 	} else {
 		answer(entry, option)
+		noteSubmitted({...entry, question: undefined, line: option.line})
 	}
 })
 
@@ -198,13 +192,10 @@ function replyInThread(user) {
 	focusInput()
 }
 
-const notEditedAfterScheduling = 'Edit a scheduled message in Send later, and a posted one with its buttons.'
-
 /** editLast edits the user's last message. If that has failed, it returns to the input instead. */
 export function editLast() {
-	const submitted = entryOf(lastSubmitted)
-	if (submitted?.failure && submitted.room === state.room && !submitted.files) return recallEntry(lastSubmitted)
-	if (followsScheduling(lastSubmitted)) return showNotice(notEditedAfterScheduling)
+	const previous = previousEntry()
+	if (previous?.failure && !previous.files) return recallEntry(previous.id)
 	const last = lastOwnMessage()
 	const showsNewest = state.inThread || !state.page.newer
 	if (last && (showsNewest || !last.seq)) startEdit(last)

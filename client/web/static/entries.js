@@ -1,11 +1,9 @@
 // The stored entries of the outbox, which outbox.js sends.
 /** @import {Entry} from '../protocol.js' */
 import {changeIn} from './commands.js'
-import {isPlaceholder, state} from './state.js'
+import {pageID, state} from './state.js'
 import {load, loadAll, trySave} from './storage.js'
 
-/** @type {Set<string>} the entries that this page has tried to send. Only these may delay later entries. */
-export const own = new Set()
 /** @type {Set<string>} the captions whose files this page is uploading; see holdBack */
 export const captions = new Set()
 /** @type {Set<string>} the entries that this page has sent, unless the server has rejected them */
@@ -27,17 +25,14 @@ export const rewrite = entry => trySave('out.' + entry.id, JSON.stringify(entry)
 /** @param {Entry} entry */
 export const hasFailed = entry => !!entry.failure && !captions.has(entry.id)
 
+/** @param {Entry} entry may be sent by this page; see other_tabs.js */
+export const isHeld = entry => entry.heldBy === pageID
+
 /** pendingEntries returns the chosen room's entries that will be stored or run without the user's help. */
-export function pendingEntries() {
-	const willBeSent = (/** @type {Entry} */ {id, room}) => own.has(id) || captions.has(id) || !state.online || isPlaceholder(room)
-	return entries().filter(entry => entry.room === state.room && willBeSent(entry) && !hasFailed(entry) && !entry.question)
-}
+export const pendingEntries = () => entries().filter(entry => entry.room === state.room && !hasFailed(entry) && !entry.question)
 
 /** @param {Entry} entry may be an edit or a deletion; see changeIn */
 export const changeOf = entry => entry.command ? changeIn(entry.line || entry.text) : undefined
-
-/** @param {Entry} entry may be an edit or a deletion that names no message */
-export const changesLastMessage = entry => changeOf(entry)?.seq === 0 && !entry.target
 
 /**
  * @param {Entry} message

@@ -1,15 +1,21 @@
 // The server orders the actions that it has resolved; see state/pending/actions.go. This module decides only which
-// entries must stay in the page for now, because an earlier one has yet to get that far.
+// entries must stay in the page for now, because an earlier one has yet to get that far, or is in another tab's session.
 /** @import {Entry} from '../protocol.js' */
-import {changeIn, hasText, laneOf, mayMeanLastMessage} from './commands.js'
-import {captions, changeOf, entries, entryOf, own} from './entries.js'
+import {carriesText, changeIn, hasText, laneOf, mayMeanLastMessage} from './commands.js'
+import {captions, changeOf, entries, entryOf, isHeld} from './entries.js'
 import {placeholderFor} from './state.js'
 
 /** @param {Entry} entry may need an upload, a completion, a lookup or an answer */
 export function mayWait(entry) {
 	if (captions.has(entry.id)) return true
 	const isUnresolved = !!entry.sight || !!entry.linked || !!entry.target || !!entry.tabs?.length || isRemoval(entry)
-	return own.has(entry.id) && !entry.failure && !entry.opens && isUnresolved
+	return !entry.failure && !entry.opens && isUnresolved
+}
+
+/** @param {Entry} entry will be sent in its room, but this page's session does not have it, and so cannot keep its order */
+function isOutsideSession(entry) {
+	const hasRoom = !entry.opens || !!entry.opened
+	return !entry.failure && hasRoom && (!!entry.isNew || !isHeld(entry))
 }
 
 /** @param {Entry} entry removes a member of a private room, who must not see the text that follows */
@@ -20,7 +26,7 @@ export const isRemoval = ({command, room, text}) => !!command && room.includes('
  * @param {Entry} entry
  */
 function hasUnplacedText(entry) {
-	if (!entry.opens || !own.has(entry.id) || entry.failure) return false
+	if (!entry.opens || entry.opened || !isHeld(entry) || entry.failure) return false
 	return hasText(entry.text) || entries().some(other => other.room === placeholderFor(entry.id))
 }
 
@@ -44,12 +50,14 @@ export function freeLaneOf(entry) {
 function waitsFor(entry, earlier) {
 	const lane = freeLaneOf(entry)
 	const earlierLane = earlier.command ? laneOf(earlier.text) : ''
+	const hasOrder = !entry.command || carriesText(entry.text) || !!laneOf(entry.text)
+	const isWaiting = mayWait(earlier) || (hasOrder && isOutsideSession(earlier))
 	if (!lane) {
-		const mayBeTarget = lacksNumber(entry) && own.has(earlier.id) && !earlier.failure
+		const mayBeTarget = lacksNumber(entry) && !earlier.failure && !earlier.opened
 		const canPass = ['text', 'reaction'].includes(freeLaneOf(earlier)) && !earlier.question
-		return mayBeTarget || (mayWait(earlier) && !canPass)
+		return mayBeTarget || (isWaiting && !canPass)
 	}
-	if (!mayWait(earlier)) return false
+	if (!isWaiting) return false
 	if (earlier.text === '/unarchive' || (isRemoval(earlier) && changeIn(entry.text)?.text)) return true
 	const isSameMessage = entry.target === earlier.target && changeOf(entry)?.seq === changeOf(earlier)?.seq
 	return lane === earlierLane && (lane !== 'text' || isSameMessage || meansLastMessage(earlier))
@@ -59,7 +67,7 @@ function waitsFor(entry, earlier) {
 export function isBehind(entry) {
 	if (!entry.isNew || (entry.opens && !lacksNumber(entry))) return false
 	const target = entry.command && entry.target ? entryOf(entry.target) : null
-	if (target && !target.failure && (target.isNew || !own.has(target.id))) return true // This session lacks it.
+	if (target && isOutsideSession(target)) return true
 	return entries().filter(other => other.at < entry.at)
 		.some(other => (other.room === entry.room && waitsFor(entry, other)) || (hasUnplacedText(other) && !freeLaneOf(entry)))
 }

@@ -7,6 +7,7 @@ import {$, closest, dialog, findAll} from './dom.js'
 import {reveal} from './navigation.js'
 import {showNotice} from './notices.js'
 import {awaited, discard, newEntry, post, run} from './outbox.js'
+import {noteSubmitted} from './own_messages.js'
 import {hasWriting} from './panel_closing.js'
 import {releasePanel} from './panels.js'
 import {showPosted} from './posted.js'
@@ -97,6 +98,7 @@ export const hideFailure = () => document.getElementById('rejection')?.remove()
  */
 async function postAndWait(entry) {
 	post(entry)
+	noteSubmitted(entry)
 	const waiting = new AbortController()
 	const options = {capture: true, signal: waiting.signal}
 	/** @param {boolean} isWaiting */

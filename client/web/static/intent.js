@@ -46,6 +46,7 @@ export function sight() {
 		newest: followsDeletion ? 0 : newest || last,
 		isBlank: !last || (state.inThread && !inThread.length),
 		isPasted: startsWithPaste(),
+		previous: {id: state.written},
 	}
 }
 

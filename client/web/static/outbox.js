@@ -4,11 +4,10 @@
 import {hasText, isCommand, laneOf, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
-import {captions, entries, entryOf, hasFailed, own, rewrite, transmitted, withEdit} from './entries.js'
-import {freeLaneOf, isBehind, isRemoval, lacksNumber, mayWait} from './entry_order.js'
+import {captions, entries, entryOf, hasFailed, isHeld, rewrite, transmitted, withEdit} from './entries.js'
+import {isBehind, isRemoval, lacksNumber, mayWait} from './entry_order.js'
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {noteSent, noteSuccess, showNotice, showOffline} from './notices.js'
-import {takeOver} from './other_tabs.js'
 import {isPlaceholder, newID, pageID, placeholderFor, state, targetOf} from './state.js'
 import {save} from './storage.js'
 import {showUnsent} from './unsent_rows.js'
@@ -27,11 +26,6 @@ const running = new Set()
 /** @type {Map<string, (failure: string) => void>} the forms that wait for an outcome, by the ID of their command */
 export const awaited = new Map()
 
-/** @type {Set<string>} the reactions and votes that the user has entered in this page */
-const toggles = new Set()
-/** How long another tab gets to send its own reactions and votes, in milliseconds. */
-const toggleDelay = 5000
-
 /** See staleAfter in action_queue.go. */
 const staleAfter = 60_000
 
@@ -40,9 +34,6 @@ const staleAfter = 60_000
  * @param {Entry} entry
  */
 const runsOnce = entry => !!entry.command && !entry.repeat
-
-/** @param {Entry} entry would undo itself if two tabs sent it, as they may when they reconnect together */
-const isToggle = entry => runsOnce(entry) && laneOf(entry.text) === 'reaction'
 
 /** nextTime returns a value of Entry.at that follows all entries. */
 const nextTime = () => Math.max(Date.now(), ...entries().map(entry => Math.ceil(entry.at) + 1))
@@ -63,10 +54,12 @@ export function newEntry({room, label}, text) {
  * @param {Entry} entry
  */
 export function post(entry) {
-	save('out.' + entry.id, JSON.stringify(entry))
-	if (isToggle(entry)) toggles.add(entry.id)
+	// Only the session that has a waiting message can take it back, or knows when it is stored.
+	const target = entry.isNew ? entryOf(entry.target ?? '') : null
+	const held = {...entry, heldBy: target && !target.failure ? target.heldBy : pageID}
+	save('out.' + entry.id, JSON.stringify(held))
 	noteSent(entry.id)
-	transmit(entry)
+	transmit(held)
 	showOutbox()
 }
 
@@ -88,16 +81,8 @@ export function withholdAfter(entry) {
 
 /** @param {Entry} entry */
 function transmit(entry) {
-	if (!state.online || entry.failure || isPlaceholder(entry.room)) return
-	// Only one session can keep the order of a room's messages.
-	if (!freeLaneOf(entry) && !entry.opens) takeOver(other => other.room === entry.room && other.at < entry.at)
-	const isFirstTry = !own.has(entry.id)
-	own.add(entry.id)
-	entry.heldBy = pageID
-	if (entry.question || entry.tabs?.length || isBehind(entry)) {
-		if (isFirstTry) rewrite(entry)
-		return
-	}
+	if (!state.online || !isHeld(entry) || entry.failure || isPlaceholder(entry.room)) return
+	if (entry.question || entry.tabs?.length || isBehind(entry)) return
 	if (lacksNumber(entry) && entry.room === state.room) {
 		if (!hasRows() || state.inFrame) return void rewrite({...entry, isNew: true}) // See transmitWaiting.
 		if (entry.sight?.isBlank) entry.sight = {...sight(), unsent: entry.sight.unsent, isPasted: entry.sight.isPasted}
@@ -112,7 +97,7 @@ function transmit(entry) {
 
 /** transmitWaiting sends the entries that need no longer wait. It runs after every frame, when the rows are in place. */
 export function transmitWaiting() {
-	for (const entry of entries().filter(entry => entry.isNew && own.has(entry.id))) transmit(entry)
+	for (const entry of entries().filter(entry => entry.isNew)) transmit(entry)
 }
 
 /** questions returns the entries whose question is for the chosen place. */
@@ -163,6 +148,7 @@ export function release(caption, files) {
 	const entry = {...caption, failure: '', files: undefined}
 	for (const [i, file] of files.entries()) post({...entry, ...file, tabs: [], at: entry.at - 1 / (i + 2), after: files[i - 1]?.id})
 	captions.delete(entry.id)
+	if (!entry.text && state.written === entry.id) state.written = files.at(-1)?.id ?? ''
 	if (!entry.text) return discard(entry.id)
 	post({...entry, after: files.at(-1)?.id, failure: files.length ? '' : caption.failure})
 	transmitWaiting()
@@ -186,7 +172,7 @@ export function run(text, to = state, extra) {
 }
 
 /**
- * resend sends entries on a new connection. It returns the IDs of the commands that it may not send.
+ * resend sends entries that this connection has not had. It returns the IDs of the commands that it may not send.
  * @param {Entry[]} due
  */
 export function resend(due) {
@@ -197,16 +183,11 @@ export function resend(due) {
 	for (const entry of stale) rewrite({...entry, question: undefined, failure: 'Not sent: it has waited, and needs your confirmation.'})
 	for (const entry of entries().filter(({id}) => due.some(other => other.id === id))) {
 		if (lost.some(({id}) => id === entry.id)) continue
-		if (isToggle(entry) && !toggles.has(entry.id)) setTimeout(() => adopt(entry.id), toggleDelay)
-		else transmit(isHere(entry) ? entry : {...entry, question: undefined})
+		const resumed = isHere(entry) ? entry : {...entry, question: undefined}
+		rewrite(resumed)
+		transmit(resumed)
 	}
 	return lost.map(entry => entry.id)
-}
-
-/** @param {string} id of an entry whose tab may be closed */
-function adopt(id) {
-	const entry = entryOf(id)
-	if (entry?.isNew) transmit({...entry, question: undefined})
 }
 
 /** takeRunning returns the IDs of the commands whose outcome is lost with the connection. */
@@ -234,8 +215,6 @@ export function settle(id, failure) {
 	else if (!awaited.has(id)) showNotice(failure)
 	if (failure && entry && entry.room !== state.room) showNotice(`In ${entry.label}: ${failure}`) // Its row is out of sight.
 	if (captions.delete(id) || (entry && (entry.opens || mayWait(entry)))) transmitWaiting()
-	own.delete(id)
-	toggles.delete(id)
 }
 
 /**
@@ -245,10 +224,8 @@ export function settle(id, failure) {
  */
 export function moveEntries(placeholder, to) {
 	for (const entry of entries().filter(entry => entry.room === placeholder)) {
-		rewrite({...entry, ...targetOf(to), seen: state.lastSeqs.get(to.room) ?? 0})
-		own.add(entry.id)
+		rewrite({...entry, ...targetOf(to), seen: state.lastSeqs.get(to.room) ?? 0, heldBy: pageID})
 	}
-	own.delete(placeholder.slice(1))
 	transmitWaiting()
 }
 
@@ -274,7 +251,7 @@ export function failEntries({room, label}, matches, failure = notOpened) {
  */
 export function showIn(id, {room, label}) {
 	const entry = entryOf(id)
-	if (entry && entry.room !== room) rewrite({...entry, room, label, seen: 0, opened: true})
+	if (entry) rewrite({...entry, room, label, seen: entry.room === room ? entry.seen : 0, opened: true})
 }
 
 /** @param {string} id */

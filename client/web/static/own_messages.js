@@ -1,13 +1,12 @@
 // The user's messages as they will be once the outbox is empty, so that an edit need not wait for the server.
-/** @import {Entry, MessageRef} from '../protocol.js' */
-import {changeIn, isSchedule, laneOf, postsHere, postsMessage, schedulesMessage} from './commands.js'
-import {$, findAll} from './dom.js'
+/** @import {Entry, MessageRef, Question} from '../protocol.js' */
+import {changeIn, laneOf, postsMessage, schedulesMessage} from './commands.js'
+import {$, dialog, findAll} from './dom.js'
 import {startsWithPaste} from './drafts.js'
-import {changeOf, entries, entryOf, hasFailed, pendingEntries} from './entries.js'
+import {changeOf, entryOf, hasFailed, pendingEntries} from './entries.js'
 import {sight} from './intent.js'
 import {newEntry} from './outbox.js'
-import {placeOf, state} from './state.js'
-import {keysOf, load, trySave} from './storage.js'
+import {state} from './state.js'
 import {isUntransmitted} from './take_back.js'
 
 /** @typedef {MessageRef & {text: string, tabs?: string[], isInView: boolean}} OwnMessage */
@@ -23,9 +22,6 @@ function isInView({thread, reply, also}) {
 	return state.inThread ? reply?.seq === state.thread?.seq : !thread || !!also
 }
 
-/** waitingEntries is like pendingEntries, but includes those of other tabs, which the room displays too. */
-const waitingEntries = () => entries().filter(entry => entry.room === state.room && !hasFailed(entry) && !entry.question)
-
 /** @returns {OwnMessage[]} the editable messages of the room and of its open thread, each oldest first */
 export function ownMessages() {
 	const view = $(state.inThread ? 'thread-rows' : 'rows')
@@ -34,7 +30,7 @@ export function ownMessages() {
 		const {seq, sent: id} = message.parentElement?.dataset ?? {}
 		return {seq: Number(seq), id, text: message.dataset.source ?? '', isInView: view.contains(message)}
 	})
-	for (const entry of waitingEntries()) {
+	for (const entry of pendingEntries()) {
 		const {id, text, tabs, command, file} = entry
 		if (command) messages = withChange(messages, entry)
 		else if (text && !file) messages.push({seq: 0, id, text: text.replace(/^\/\//, '/'), tabs, isInView: isInView(entry)})
@@ -64,100 +60,80 @@ export function lastOwnMessage() {
 	return last && {seq: last.seq, id: last.id}
 }
 
-/** @param {string} lastID is the only failed entry that the result may have besides the waiting ones */
-function unsentEntries(lastID) {
-	const last = entryOf(lastID)
-	const failed = last && hasFailed(last) && last.room === state.room ? [last] : []
-	return [...waitingEntries(), ...failed].sort((a, b) => a.at - b.at)
+/** previousEntry returns the entry of the user's previous Enter, if that is unsent and displayed in the view. */
+export function previousEntry() {
+	const entry = entryOf(state.written)
+	return entry?.room === state.room && isInView(entry) ? entry : undefined
 }
 
-/**
- * lastUnsent returns the entry that /edit and /delete mean without a number, unless the last message is stored.
- * @param {string} lastID is the last message that the user has submitted, which counts even if it has failed
- */
-function lastUnsent(lastID) {
-	const pending = waitingEntries()
+/** @param {Entry} entry that the user has just entered or confirmed */
+export function noteSubmitted(entry) {
+	const change = changeOf(entry)
+	if (!change) state.written = entry.id
+	else if (!change.text || entry.question) state.written = ''
+	else if (change.seq) state.written = findOwn(change)?.id ?? ''
+	else state.written = entry.target ?? entry.sight?.previous?.id ?? '' // The server asks about any other message.
+}
+
+/** lastUnsent returns the entry that /edit and /delete mean without a number, unless the last message is stored. */
+function lastUnsent() {
+	const pending = pendingEntries()
+	const previous = previousEntry()
 	const isDeleted = (/** @type {Entry} */ {id}) => pending.some(other => other.target === id && changeOf(other)?.text === '')
 	const posts = (/** @type {Entry} */ entry) => !entry.command || (postsMessage(entry.text) && !/^\S+ +#\D/.test(entry.text))
 	const isAttached = (/** @type {Entry} */ {id}) => pending.some(other => other.after === id)
-	return unsentEntries(lastID)
+	return [...pending, ...previous && hasFailed(previous) ? [previous] : []]
 		.findLast(entry => posts(entry) && !entry.opens && isInView(entry) && !isDeleted(entry) && !isAttached(entry))
 }
 
 /**
- * unsentScheduling returns the user's last entry in the view if that would schedule a new message.
- * @param {string} lastID see lastUnsent
- */
-function unsentScheduling(lastID) {
-	const isMessage = (/** @type {Entry} */ {command, text}) => !command || postsHere(text) || schedulesMessage(text)
-	const last = unsentEntries(lastID).findLast(entry => isInView(entry) && isMessage(entry))
-	return last?.command && schedulesMessage(last.text) ? last : undefined
-}
-
-/** See justScheduledFor in state/scheduled.go. */
-const justScheduledFor = 3600_000
-
-/** See IDPrefix in package schedule. */
-const scheduledPrefix = 'scheduled-'
-
-const schedulingKey = () => `scheduling.${state.page.user}.${placeOf()}`
-
-/**
- * noteSubmitted remembers a /schedule for all tabs, until a message follows it.
- * @param {Entry} entry
- */
-export function noteSubmitted({command, text, at, id}) {
-	if (command && isSchedule(text)) trySave(schedulingKey(), `${at} ${id}`)
-	else if (!command || postsHere(text)) trySave(schedulingKey(), '')
-}
-
-/** @param {string} id of an entry that has succeeded, and may be a remembered /schedule */
-export function noteConfirmed(id) {
-	const key = keysOf('scheduling.').find(other => load(other).endsWith(' ' + id))
-	if (key) trySave(key, load(key).replace(id, 'confirmed'))
-}
-
-/**
- * followsScheduling reports whether the user has last written a /schedule here, whatever became of it. Up, /edit and /delete
- * must not choose a posted message then.
- * @param {string} lastID see lastUnsent
- */
-export function followsScheduling(lastID) {
-	if (unsentScheduling(lastID)) return true
-	const serverAgrees = !!(state.inThread ? state.page.followsSchedulingInThread : state.page.followsScheduling)
-	const [at, outcome] = load(schedulingKey()).split(' ')
-	if (!at || Date.now() - Number(at) > justScheduledFor) {
-		return serverAgrees && !lastUnsent(lastID) // It is from another device, and the server may lack a newer message.
-	}
-	const isPosted = outcome === 'confirmed' && !serverAgrees && !!lastOwnMessage()?.id?.startsWith(scheduledPrefix)
-	return !isPosted
-}
-
-/**
- * changeOfLast returns the entry for an /edit or /delete without a number, if the server could choose its message only
- * after a wait. A text that starts with a digit may start with a number, which only the server can tell.
+ * impliedMessage returns the message of an /edit or /delete without a number, if the server could choose it only after a
+ * wait. A text that starts with a digit may start with a number, which only the server can tell.
  * @param {string} line
- * @param {string[]} tabs
- * @param {string} lastID see lastUnsent
+ * @returns {MessageRef & {text: string} | undefined}
  */
-export function changeOfLast(line, tabs, lastID) {
+export function impliedMessage(line) {
 	const text = changeIn(line)?.text
 	const isPlain = /^\/\S+( +[^\d# ]|$)/.test(line) && (!!text || !line.includes(' ')) && !startsWithPaste()
 	const pending = pendingEntries()
 	const followsUnresolved = pending.some(other => other.lastOwn && !other.line && laneOf(other.text) === 'text')
 	if (text === undefined || !isPlain || followsUnresolved || state.failure) return undefined
-	const scheduling = unsentScheduling(lastID)
-	if (scheduling) return !text && isUntransmitted(scheduling) ? changeEntry({seq: 0, id: scheduling.id}, '') : undefined
-	const unsent = lastUnsent(lastID)
-	const lastEntry = waitingEntries().findLast(entry => !entry.command || postsHere(entry.text) || isSchedule(entry.text))
-	const mayMeanScheduled = lastEntry ? lastEntry.command && isSchedule(lastEntry.text) : !!state.page.scheduled // Only the server can tell.
-	if (mayMeanScheduled || followsScheduling(lastID)) return undefined
+	const previous = previousEntry()
+	const cancelsScheduling = !text && !!previous && schedulesMessage(previous.text) && isUntransmitted(previous)
+	const unsent = cancelsScheduling ? previous : lastUnsent()
 	if (text && (unsent?.command || unsent?.file)) return undefined
-	const stored = lastOwnMessage()
+	if (unsent) return {seq: 0, id: unsent.id, text: unsent.text || (unsent.files ?? '')}
 	const wouldWait = pending.length > 0 || !state.online
-	const isDisplayed = !state.page.newer && sight().onScreen.includes(stored?.seq || -1)
-	const message = unsent ? {seq: 0, id: unsent.id} : wouldWait && isDisplayed && stored
-	return message ? {...changeEntry(message, text), tabs: tabs.map(tab => tab.slice(line.length - text.length))} : undefined
+	return wouldWait && !state.page.newer ? ownMessages().findLast(message => message.isInView) : undefined
+}
+
+/** @param {MessageRef} message is changed without a question, although the command does not name it */
+export function isSureTarget({seq, id}) {
+	return !!id && id === state.written && (!seq || sight().onScreen.includes(seq))
+}
+
+/**
+ * questionAbout returns the question that confirms a change of a message.
+ * @param {MessageRef & {text: string}} message
+ * @param {string} line is an /edit or a /delete
+ * @returns {Question}
+ */
+export function questionAbout({seq, id, text}, line) {
+	const verb = changeIn(line)?.text ? 'Replace' : 'Delete'
+	const excerpt = text.replace(/^([^]{31})[^]{2,}/u, '$1…')
+	const options = [{label: verb + ' it', line, exact: true}, {label: 'Cancel', line: '', exact: false}]
+	return {text: `${verb} your message “${excerpt}”?`, seq, options, message: {seq, id}}
+}
+
+/**
+ * changeFor is like changeEntry, for an /edit or /delete that names no message.
+ * @param {MessageRef} message
+ * @param {string} line
+ * @param {string[]} tabs are those of the line
+ */
+export function changeFor(message, line, tabs) {
+	const text = changeIn(line)?.text ?? ''
+	return {...changeEntry(message, text), tabs: tabs.map(tab => tab.slice(line.length - text.length))}
 }
 
 /** @param {MessageRef} message */
@@ -174,4 +150,11 @@ export function changeEntry(message, text) {
 	const line = [text ? '/edit' : '/delete', seq && '#' + seq, text].filter(Boolean).join(' ')
 	const entry = {...newEntry(state, line), line, command: true, repeat: true, target: seq ? undefined : message.id}
 	return text ? {...entry, shown: text} : entry
+}
+
+// What the user does in a dialog, such as Send later, counts as an Enter too.
+for (const type of ['click', 'submit']) {
+	dialog.addEventListener(type, () => {
+		state.written = ''
+	}, true)
 }

@@ -17,9 +17,8 @@ import {applyDescription, describe} from './intent.js'
 import {watchCards} from './late_cards.js'
 import {choose, linkInURL} from './navigation.js'
 import {notify, notLoaded, showIcon, showNotice} from './notices.js'
-import {resumeOutbox} from './other_tabs.js'
+import {callRoll, resumeOutbox} from './other_tabs.js'
 import {ask, awaited, discard, resend, run, settle, showOutbox, takeRunning, transmitWaiting, withholdAfter} from './outbox.js'
-import {noteConfirmed} from './own_messages.js'
 import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
 import {openStartedCall} from './posted.js'
@@ -216,6 +215,7 @@ function resume() {
 	if (name) run('/profile name ' + name)
 	resumeOutbox(due => {
 		for (const id of resend(due)) applyOutcome(id, 'Not confirmed: the command may not have run.')
+		transmitWaiting()
 		showOutbox()
 	})
 }
@@ -228,7 +228,6 @@ function applyOutcome(id, failure) {
 	if (id === 'invitation') return signIn.forgetInvitation()
 	settleReaction(id, failure)
 	const entry = entryOf(id)
-	if (!failure) noteConfirmed(id)
 	if (failure && entry) withholdAfter(entry)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
 	if (failure && entry && !entry.opened && !awaited.has(id) && offerCorrection({...entry, failure})) discard(id)
@@ -271,6 +270,8 @@ function handleStorage(e) {
 		location.reload()
 	} else if (state.page.user && e.key.startsWith('px.out.')) {
 		if (state.online && isPlaceholder(state.room)) catchUp()
+		transmitWaiting()
+		callRoll()
 		showOutbox()
 		restoreScroll()
 	}

@@ -11,7 +11,6 @@ import {describe} from './intent.js'
 import {reveal} from './navigation.js'
 import {showNotice} from './notices.js'
 import {newEntry, post} from './outbox.js'
-import {noteSubmitted} from './own_messages.js'
 import {goToEnd} from './scroll.js'
 import {isPlaceholder, state, targetOf} from './state.js'
 import {alsoInRoom} from './thread.js'
@@ -65,7 +64,6 @@ function postChange(line) {
 	if (isPlaceholder(state.room)) return showNotice('No room is open. Choose a room, and try again.')
 	const entry = {...newEntry(state, line), line, command: true, repeat: isRepeatable(line)}
 	post(entry)
-	noteSubmitted(entry)
 	reveal()
 	goToEnd()
 }
@@ -111,7 +109,6 @@ function scheduleDraft(button) {
 		describe()
 	})
 	// The draft is cleared before the outcome. After a reload, the user could otherwise send it a second time.
-	noteSubmitted(entry)
 	alsoInRoom.checked = false
 	clearDraft()
 	describe()

@@ -49,6 +49,8 @@ export const state = {
 	choice: 0,
 	/** @type {Map<string, number>} the newest sequence number of each room that the page has displayed */
 	lastSeqs: new Map(),
+	/** The ID of the entry or the message that the user's previous Enter has posted or edited; see pending.Written. */
+	written: '',
 }
 
 /** placeOf names the room, thread or link that has the input. Each has its own draft. */

@@ -8,7 +8,6 @@
 //	file.USER.ID         the place and the name of a file that an open tab has attached to a draft
 //	pasted.USER.ROOM     the draft's first word, if that was pasted and begins with a slash
 //	restored.USER.ROOM   the entry whose text is the draft, if it may have been posted
-//	scheduling.USER.ROOM the time of a /schedule, and its ID or "confirmed", if the user has sent no message since
 //	marks.USER           read positions
 //	room.USER            the room that was opened last
 //	push.USER            "on" or "off": whether this browser should get push notifications

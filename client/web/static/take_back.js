@@ -3,12 +3,10 @@
 /** @import {Entry} from '../protocol.js' */
 import {attachedTo, discardAttachments} from './attachments.js'
 import {isSchedule, laneOf} from './commands.js'
-import {captions, changeOf, entries, entryOf, own, rewrite, transmitted, withEdit} from './entries.js'
+import {captions, changeOf, entries, entryOf, transmitted, withEdit} from './entries.js'
 import {meansLastMessage} from './entry_order.js'
 import {showConfirmation} from './notices.js'
-import {otherTabTimeout} from './other_tabs.js'
 import {discard, failEntries, post} from './outbox.js'
-import {pageID} from './state.js'
 import {save, trySave} from './storage.js'
 
 /** @param {Entry | null} entry cannot be stored. In doubt, it was transmitted. */
@@ -79,25 +77,11 @@ export function postCommand(entry) {
 	const isReplaced = (/** @type {Entry} */ other) => seq ? changeOf(other)?.seq === seq : !!entry.target && other.target === entry.target
 	for (const edit of waiting.filter(other => changeOf(other)?.text && isReplaced(other))) save('out.' + edit.id, '')
 	post(entry)
-	if (entry.target) setTimeout(() => sendTarget(entry.id), otherTabTimeout)
-}
-
-/** @param {string} id of a change. If it still waits, the tab that has sent its message may be closed. */
-function sendTarget(id) {
-	const change = entryOf(id)
-	const target = entryOf(change?.target ?? '')
-	if (change?.isNew && target && !own.has(target.id)) post(target)
 }
 
 addEventListener('storage', ({key, newValue}) => {
-	if (!newValue || !(key === 'px.taken' || key?.startsWith('px.out.'))) return
+	if (key !== 'px.taken' || !newValue) return
 	/** @type {Entry} */
 	const change = JSON.parse(newValue)
-	const target = change.command && change.isNew && !change.question ? change.target ?? '' : ''
-	const hasLostRace = key === 'px.taken' && transmitted.has(target)
-	const hasTarget = key !== 'px.taken' && own.has(target) && !own.has(change.id) && !!entryOf(change.id)?.isNew
-	if (hasLostRace || hasTarget) post(change)
-	// Two tabs that reconnect together can each take an entry for unsent, and record themselves as its only sender.
-	const sent = own.has(change.id) && transmitted.has(change.id) ? entryOf(change.id) : null
-	if (sent && sent.sentBy !== pageID && sent.sentBy !== 'several') rewrite({...sent, sentBy: 'several'})
+	if (transmitted.has(change.target ?? '')) post(change) // The other tab has lost the race.
 })

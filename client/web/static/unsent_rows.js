@@ -2,7 +2,7 @@
 /** @import {Entry} from '../protocol.js' */
 import {isSchedule, postsMessage} from './commands.js'
 import {$, find, findAll, instantiate} from './dom.js'
-import {changeOf, changesLastMessage} from './entries.js'
+import {changeOf} from './entries.js'
 import {isPlaceholder, state} from './state.js'
 
 /** Most entries are gone within so many milliseconds, and need no buttons. */
@@ -124,8 +124,7 @@ function showEntry(entry, shown, isFailed) {
 	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `
 	const files = entry.files ? `With ${entry.files}. ` : ''
 	const failure = isFailed ? elsewhere + files + entry.failure : ''
-	// By the time of a retry, the user's last message may be another.
-	find(row, '[data-do=retry]', HTMLElement).hidden = isPlaceholder(entry.room) || changesLastMessage(entry)
+	find(row, '[data-do=retry]', HTMLElement).hidden = isPlaceholder(entry.room)
 	const error = find(row, '.error span', HTMLElement)
 	if (error.textContent !== failure) error.textContent = failure
 }

@@ -28,6 +28,8 @@ type linkedWebCluster struct {
 	router, url string
 	secret      membership.Secret
 	link        *slowLink
+	shard       *process
+	startShard  func() *process
 }
 
 func startLinkedWebCluster(t *testing.T) linkedWebCluster {
@@ -44,7 +46,8 @@ func startLinkedWebCluster(t *testing.T) linkedWebCluster {
 		t.Fatal(err)
 	}
 	node := []string{"--rooms", rooms, "--gossip", "127.0.0.1:0"}
-	serve(append([]string{"shard", "--name", "s1"}, node...)...)
+	startShard := func() *process { return serve(append([]string{"shard", "--name", "s1"}, node...)...) }
+	shard := startShard()
 	router := serve(append([]string{"router", "--listen", "127.0.0.1:0", "--http", "off"}, node...)...).addr("client")
 	gateway := serve("web", "--router", router, "--listen", "127.0.0.1:0").addr("web")
 	secret, err := membership.ReadSecret(dir, "", "")
@@ -64,7 +67,7 @@ func startLinkedWebCluster(t *testing.T) linkedWebCluster {
 		listener.Close()
 		link.close()
 	})
-	return linkedWebCluster{router, "http://" + listener.Addr().String(), secret, link}
+	return linkedWebCluster{router, "http://" + listener.Addr().String(), secret, link, shard, startShard}
 }
 
 func newDeskIn(t *testing.T, b browser, beforeLogin ...func(*desk)) *desk {

@@ -77,7 +77,7 @@ const (
 	afterCompletions = "#general: ask @awong or @ps42 now!; #general: @zed too; #general: and @pn7 @pn7; #general: @wonder"
 
 	repeatedEdits = "one|<Enter>|<ArrowUp>|!|<Enter>|<ArrowUp>|?|<Enter>|two|<Enter>|/edit three|<Enter>|" +
-		"a|<Enter>|b|<Enter>|c|<Enter>|/delete|<Enter>|/delete|<Enter>|/delete|<Enter>|<ArrowUp>|.|<Enter>"
+		"a|<Enter>|/delete|<Enter>|b|<Enter>|/edit c|<Enter>|/delete|<Enter>|<ArrowUp>|.|<Enter>"
 	afterRepeatedEdits = "#general: one!?; #general: three."
 )
 

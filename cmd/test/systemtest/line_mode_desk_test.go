@@ -155,7 +155,7 @@ func TestLineModeRefusesAReplyToADeletedMessage(t *testing.T) {
 	testlevel.System(t)
 	synctest.Test(t, func(t *testing.T) {
 		d := newLineModeDesk(t)
-		for _, line := range []string{"one", "two", "/delete", "/delete"} { // The user's own deletion is no surprise.
+		for _, line := range []string{"one", "two", "/delete", "/delete", "/1"} { // The user's own deletion is no surprise.
 			d.types(line)
 			d.presses(keyEnter)
 			time.Sleep(time.Second)

@@ -36,7 +36,7 @@ func TestPendingActionsInTerminal(t *testing.T) {
 		"deletion behind a reply":          {inSlowMode, inHall, "x|<up>|/reply y|/delete #3|<deleted>|<quit>", "a b c x"},
 		"reply to a discarded message":     {inSlowMode, inHall, "secret|<up>|/reply y|<up>|/delete|<see /reply y>", "old a b c"},
 		"deleting a reply":                 {inSlowMode, inHall, "x|<up>|/reply secret|/delete", "old a b c x"},
-		"deleting a reply and its message": {inSlowMode, inHall, "secret|<up>|/reply secret|/delete|/delete|x", "old a b c x"},
+		"deleting a reply and its message": {inSlowMode, inHall, "secret|<up>|/reply secret|/delete|/delete|<confirm>|x", "old a b c x"},
 		"editing a reply":                  {inSlowMode, inHall, "x|<up>|/reply secret|/edit y", "old a b c x ada #10: y"},
 		"editing what a reply waits for":   {inSlowMode, inHall, "secret|<up>|/reply y|<up>|/edit x", "old a b c x ada #10: y"},
 		"deleting a reply after a visit":   {inSlowMode, inHall, "x|<up>|/reply secret|/join board|/join hall|/delete", "old a b c x"},
@@ -44,14 +44,14 @@ func TestPendingActionsInTerminal(t *testing.T) {
 			"x|<up>|/reply secret|<up>|<up>|<up>|<up>|<up>|<delete>|<deleted>|/delete", "a b c x"},
 		"deletion behind a reply and text": {inSlowMode, inHall,
 			"x|<up>|/reply secret|/delete #4|secret|/delete #3|<deleted>|/delete|/delete", "b c x"},
-		"notes on messages": {fastLink, inHall, "<unplug>|/edit x|/delete #3|<see c (changing to: x)>|<see old (deleting…)>|<repair>",
-			"a b x"},
+		"notes on messages": {fastLink, inHall,
+			"<unplug>|/edit x|<confirm>|/delete #3|<see c (changing to: x)>|<see old (deleting…)>|<repair>", "a b x"},
 		"leaving offline":            {fastLink, inHall, "<unplug>|<see cannot reach>|x|/leave|<repair>", "old a b c x"},
 		"leaving a rejected message": {longLink, inHall, "<mute>|secret|/leave|<see a message to #hall was not sent>", "old a b c"},
 		"an edit after a rejection": {longLink, inHall, "<mute>|secret|<see 1 failed>|<unmute>|<see 1 failed>|x|<see ada x>|/edit y",
 			"old a b c y"},
 		"a poll with a waiting vote": {fastLink, inHall,
-			"<unplug>|<see cannot reach>|/poll secret | a | b|/vote 1|/delete|<see not sent to #hall: /vote 1>|<repair>", "old a b c"},
+			"<unplug>|<see cannot reach>|/poll secret | a | b|/vote 1|/delete|<confirm>|<see not sent to #hall: /vote 1>|<repair>", "old a b c"},
 		"a second client leaves the outbox alone": {inSlowMode, inHall, "secret|<second>|/delete|<quit>", "old a b c"},
 		"a retry begins with the ban": {fastLink, inBoard,
 			"<unplug>|/ban eve|secret|<quit>|<start>|/retry|<see ▸ /ban @eve>", "old a b c"},
@@ -125,36 +125,6 @@ func TestScheduleWithAnUnknownOutcomeRunsOnce(t *testing.T) {
 	})
 }
 
-func TestDeleteExplainsThatSchedulingIsUnconfirmed(t *testing.T) {
-	inClientBubble(t, func(t *testing.T) {
-		d := newActionDesk(t, fastLink)
-		d.goTo(inHall)
-		d.link.setDelay(time.Second)
-		d.perform("/schedule 2h: x")
-		d.perform("/delete")
-		d.perform("<see your last message is being scheduled>")
-	})
-}
-
-func TestDeleteAfterTakingBackSchedulingChangesNothing(t *testing.T) {
-	inClientBubble(t, func(t *testing.T) {
-		d := newActionDesk(t, fastLink)
-		d.goTo(inHall)
-		d.perform("the agenda")
-		time.Sleep(time.Second)
-		d.link.unplug()
-		time.Sleep(30 * time.Second)
-		const refused = "<see your last line was a /schedule>"
-		for _, step := range []string{"/schedule 2h: x", "/schedule 3h: y", "/delete", "/delete", "/delete", refused} {
-			d.perform(step)
-		}
-		d.link.repair()
-		for _, step := range []string{"<clear>", "<quit>", "<start>", "/join hall", "<see the agenda>", "/delete", refused} {
-			d.perform(step)
-		}
-	})
-}
-
 func (d *actionDesk) perform(step string) {
 	switch name, argument, _ := strings.Cut(strings.TrimSuffix(step, ">"), " "); name {
 	case "<quit":
@@ -162,6 +132,10 @@ func (d *actionDesk) perform(step string) {
 		<-d.ended
 	case "<clear":
 		d.inject(tcell.KeyCtrlU, 0, tcell.ModNone)
+	case "<confirm":
+		if !d.confirm() {
+			d.t.Errorf("the screen has no question:\n%s", d.text())
+		}
 	case "<start":
 		d.start()
 	case "<up":

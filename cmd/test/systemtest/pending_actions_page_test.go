@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -35,6 +34,12 @@ func openTwoTabs(t *testing.T) *twoTabs {
 	d.tabs[0].see("#rooms a", "general")
 	d.tabs[1] = b.open(c.url)
 	d.tabs[1].see("#rooms a", "general")
+	// On a busy machine, a tab could miss the time for its response, and lose its entries to the other.
+	patient := `{ const set = setTimeout; window.setTimeout = (f, ms) => set(f, ms === 2000 && !window.isImpatient ? 10000 : ms) }; ''`
+	for _, p := range d.tabs {
+		p.eval(patient)
+		p.do("Page.addScriptToEvaluateOnNewDocument", params{"source": patient})
+	}
 	return d
 }
 
@@ -64,7 +69,18 @@ func (d *twoTabs) enter(in int, line string) {
 	p.eval("$('#input').focus()")
 	p.typeText(line)
 	p.press("Enter", 0)
-	d.tabs[1-in].await("localStorage.entered === '" + p.eval("localStorage.entered = Math.random()") + "'")
+	d.awaitStorageOf(in)
+}
+
+// confirm accepts the question of an /edit or /delete in a tab.
+func (d *twoTabs) confirm(in int) {
+	d.tabs[in].await("!$('#question').hidden")
+	d.tabs[in].performAll("<ArrowDown>|<Enter>")
+	d.awaitStorageOf(in)
+}
+
+func (d *twoTabs) awaitStorageOf(in int) {
+	d.tabs[1-in].await("localStorage.entered === '" + d.tabs[in].eval("localStorage.entered = Math.random()") + "'")
 }
 
 func (d *twoTabs) unplug() {
@@ -112,6 +128,9 @@ func (d *twoTabs) playPair(actions []pendingAction, hasSlowMode bool) {
 	}
 	for i, a := range actions {
 		d.enter(i, a.lineFor(d.first[where]))
+		if a.verb == verbEditLast || a.verb == verbDeleteLast { // The tab has not written the message.
+			d.confirm(i)
+		}
 	}
 	if hasSlowMode {
 		d.tabs[1].await(`!Object.values(localStorage).some(value => value.includes('"command":true') && !value.includes('"failure":"'))`)
@@ -122,9 +141,6 @@ func (d *twoTabs) playPair(actions []pendingAction, hasSlowMode bool) {
 		p.await(pageOutboxIsEmpty)
 	}
 	got, want := d.current(where), roomAfter(actions, where)
-	if hasSlowMode && actions[1].verb == verbSay { // Two sessions have no common order.
-		slices.Sort(got.order[len(got.order)-2:])
-	}
 	if got.String() != want.String() {
 		d.t.Errorf("%v, slow mode %t: got %v, want %v, with %s", actions, hasSlowMode, got, want, d.tabs[1].eval("$('#outbox').innerText"))
 	}
@@ -235,6 +251,9 @@ func TestLongWebCommandsFailWithTheirDeletedMessage(t *testing.T) {
 	d.unplug()
 	for _, line := range []string{"/poll secret | x | y", "/vote 1", "/delete", "secret", "/pin", "/delete"} {
 		d.enter(0, line)
+		if line == "/delete" {
+			d.confirm(0)
+		}
 	}
 	d.repair()
 	d.tabs[0].see("#outbox .failed", "/vote 1")
@@ -264,6 +283,7 @@ func TestLongWebReplyToAWaitingMessageCanBeTakenBack(t *testing.T) {
 	d.enter(0, "/delete #3")
 	d.awaitTexts("a b c")
 	d.enter(0, "/delete")
+	d.confirm(0)
 	p.await("$$('#outbox article').length === 1")
 	d.set(inHall, comms.FactSlow, "")
 	d.awaitTexts("a b c x")
@@ -296,13 +316,13 @@ func TestLongWebNewTabLeavesAWaitingMessageToItsHolder(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	d := openTwoTabs(t)
-	// On a busy machine, a tab could miss the time for its response.
-	patient := `{ const set = setTimeout; window.setTimeout = (f, ms) => set(f, ms === 2000 && !window.isImpatient ? 20000 : ms) }`
-	d.tabs[1].do("Page.addScriptToEvaluateOnNewDocument", params{"source": patient})
 	for deleteIn := range d.tabs {
 		d.waitInSlowMode("secret")
 		d.reload(1)
 		d.enter(deleteIn, "/delete")
+		if deleteIn == 1 {
+			d.confirm(1)
+		}
 		d.tabs[0].see("#notice", notPosted)
 		d.endSlowMode("old a b c")
 		if d.hasRead("bob", pendingAction{where: inHall, text: "secret"}) {
@@ -311,16 +331,14 @@ func TestLongWebNewTabLeavesAWaitingMessageToItsHolder(t *testing.T) {
 	}
 
 	d.waitInSlowMode("x")
+	d.tabs[1].close()
+	d.tabs[1] = d.tabs[0]
 	d.reload(0)
 	d.enter(0, "/delete")
+	d.confirm(0)
 	d.tabs[0].see("#notice", state.MayAppear)
 	d.tabs[0].await("$('#outbox [data-change^=\"(deleting\"]')")
 	d.endSlowMode("old a b c")
-
-	d.waitInSlowMode("x")
-	d.reload(1)
-	d.enter(1, "y")
-	d.endSlowMode("old a b c x y")
 
 	// A tab that has crashed leaves an entry that no session has.
 	d.openNew(inHall, false)
@@ -330,6 +348,47 @@ func TestLongWebNewTabLeavesAWaitingMessageToItsHolder(t *testing.T) {
 	d.tabs[1].eval(fmt.Sprintf("localStorage['px.out.w1'] = %q", entry))
 	d.reload(1)
 	d.awaitTexts("old a b c x")
+}
+
+// While the shard is down, the user alternates between the tabs. Then one of them stops taking part.
+func TestLongWebTabsShareOneOrder(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	for name, lose := range map[string]func(*tab){
+		"open":   func(*tab) {},
+		"closed": (*tab).close,
+		"frozen": func(p *tab) {
+			p.do("Debugger.enable", nil)
+			p.do("Debugger.pause", nil)
+		},
+		"offline": func(p *tab) {
+			p.eval("WebSocket.prototype.send = function() { this.close(4000) }; dispatchEvent(new Event('online'))")
+			p.await(pageIsOffline)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := openTwoTabs(t)
+			d.openNew(inHall, false)
+			d.shard.kill()
+			for _, p := range d.tabs {
+				p.await("$('#status').textContent")
+				p.eval("window.isImpatient = true")
+			}
+			edit := fmt.Sprintf("/edit #%d v", d.first[inHall]+1)
+			for i, line := range []string{edit + "1", edit + "2", "p1", "p2", "p3", "p4", "p5", "p6"} {
+				d.enter(i%2, line)
+			}
+			lose(d.tabs[0])
+			if name != "open" {
+				d.tabs[1].await(`new Set(Object.keys(localStorage).filter(key => key.startsWith('px.out.'))
+					.map(key => JSON.parse(localStorage[key]).heldBy)).size === 1`)
+			}
+			d.startShard()
+			d.tabs[1].await("!Object.keys(localStorage).some(key => key.startsWith('px.out.'))")
+			d.tabs[1].say("end")
+			d.awaitTexts("v2 a b c p1 p2 p3 p4 p5 p6 end")
+		})
+	}
 }
 
 func TestLongWebCommandWithAnUnknownOutcomeRunsOnce(t *testing.T) {

@@ -231,6 +231,16 @@ func (d *actionDesk) goTo(where place) {
 
 func (d *actionDesk) text() string { return strings.Join(d.rows(), "\n") }
 
+// confirm accepts the question of an /edit or /delete, and reports whether there is one.
+func (d *actionDesk) confirm() bool {
+	if !regexp.MustCompile(`(Replace|Delete) it`).MatchString(d.text()) {
+		return false
+	}
+	d.inject(tcell.KeyDown, 0, tcell.ModNone)
+	d.inject(tcell.KeyEnter, 0, tcell.ModNone)
+	return true
+}
+
 // report returns what the screen shows of who sees a changed message, or "".
 func (d *actionDesk) report() string {
 	return regexp.MustCompile(notPosted + "|others may see").FindString(d.text())
@@ -257,6 +267,10 @@ func (d *actionDesk) play(trial *actionTrial) {
 		d.write(a.line)
 		a.followsFailedBan = regexp.MustCompile(`not \w+.*/ban`).MatchString(d.text())
 		d.inject(tcell.KeyEnter, 0, tcell.ModNone)
+		if trial.fault == withRestart && i > trial.position {
+			time.Sleep(time.Second + 4*d.delay) // A question waits for the room's history.
+		}
+		d.confirm()
 		if trial.fault == withRejection && strings.Contains(d.text(), "▸ "+a.line) {
 			trial.actions = trial.actions[:i]
 			break

@@ -306,89 +306,6 @@ func TestLongWebScheduledMessageIsMarkedAndCancelled(t *testing.T) {
 	ada.await("$('#rows article') && !$('.unsent') && !$('.scheduled-mark')")
 }
 
-// postAgendaAndGoOffline returns an offline page whose user has last posted "the agenda".
-func postAgendaAndGoOffline(t *testing.T) *placeDesk {
-	d := newPlaceDesk(t)
-	d.startIn(0)
-	d.p.performAll("the agenda|<Enter>")
-	d.p.seeStored("the agenda")
-	d.link.unplug()
-	d.p.see("#status", "Offline")
-	return d
-}
-
-func TestLongWebDeleteTakesBackWaitingScheduling(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	d := postAgendaAndGoOffline(t)
-	p := d.p
-	p.performAll("/schedule 2h: kept|<Enter>|/schedule 3h: regret|<Enter>|/schedule 4h: regret again|<Enter>")
-	p.performAll("/delete|<Enter>|/delete|<Enter>")
-	p.see("#status", "1 waiting")
-	p.performAll("/reply a reply|<Enter>|/delete|<Enter>")
-	p.see("#status", "1 waiting")
-	p.performAll("/edit corrected|<Enter>") // It must not wait, because the /schedule can still be cancelled.
-	p.see(".failed", "use /schedule edit")
-	p.see("#status", "1 waiting")
-	d.link.repair()
-	p.see("#composer", "1 message scheduled")
-	p.settle()
-	p.see("#rows .text", "the agenda")
-}
-
-func TestLongWebDeleteAfterTakingBackSchedulingChangesNothing(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	d := postAgendaAndGoOffline(t)
-	p := d.p
-	p.performAll("/schedule 2h: regret|<Enter>|/delete|<Enter>")
-	p.see("#notice", "was not scheduled")
-	p.performAll("/delete|<Enter>")
-	p.await(isOnScreen(".failed .error", "it follows a /schedule") + " && !$('#notice').textContent")
-	d.link.repair()
-	p.performAll("a typo|<Enter>|/edit no typo|<Enter>")
-	p.see("#rows .text", "no typo")
-	p.see("#rows .text", "the agenda")
-}
-
-func TestLongWebUpEditsOnlyTheLastScheduledMessage(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	d := newPlaceDesk(t)
-	p := d.p
-	d.startIn(0)
-	p.performAll("/schedule 2s: older|<Enter>|/schedule 1h: newer|<Enter>")
-	p.see("#rows .text", "older")
-	p.see("#composer", "1 message scheduled")
-	p.settle()
-	p.press("ArrowUp", 0)
-	p.see("#notice", "in Send later")
-
-	p.performAll("/schedule 1s: newest|<Enter>")
-	p.see("#rows .text", "newest")
-	p.settle()
-	p.press("ArrowUp", 0)
-	p.await("$('#input').value === 'newest'")
-}
-
-func TestLongWebChangeAfterSchedulingSparesAMessageInSlowMode(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	d := openTwoTabs(t)
-	d.openNew(inHall, true)
-	p := d.tabs[0]
-	d.enter(0, "waits")
-	d.enter(0, "/schedule 2h: later")
-	p.see("#composer", "1 message scheduled")
-	p.await("$$('.unsent').length === 1")
-	d.enter(0, "/edit corrected")
-	p.see(".failed", "use /schedule edit")
-	d.enter(1, "/delete")
-	d.tabs[1].see(".failed", "use /schedule cancel")
-	d.set(inHall, comms.FactSlow, "")
-	p.see("#rows .text", "waits")
-}
-
 func TestLongWebRepeatedEnterInSendLaterPostsNoDraft(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
@@ -405,28 +322,4 @@ func TestLongWebRepeatedEnterInSendLaterPostsNoDraft(t *testing.T) {
 	p.do("Input.dispatchKeyEvent", params{"type": "keyDown", "key": "Enter", "text": "\r", "autoRepeat": true})
 	p.performAll(" for now|<Enter>")
 	p.seeStored("a draft for now")
-}
-
-func TestLongWebEditAfterRejectedSchedulingChangesNothing(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	d := postAgendaAndGoOffline(t)
-	p := d.p
-	p.performAll("/schedule tomorow 9am: the contrat|<Enter>|/edit the contract|<Enter>")
-	p.see(".failed", "use /schedule edit")
-	p.await("$('.failed [data-do=retry]').hidden")
-	p.performAll("x") // A draft keeps the rejected line out of the input.
-	d.link.repair()
-	p.see(".failed", "tomorow")
-	p.click(".failed [data-do=discard]", "")
-	p.performAll("<Backspace>|/delete|<Enter>")
-	p.see(".failed", "use /schedule cancel")
-	p.await("$('#completions').hidden") // The list would cover the refusal.
-	p.reload()
-	p.see("#rows .text", "the agenda")
-	p.click(".failed [data-do=recall]", "")
-	p.performAll("<Enter>")
-	p.see(".failed", "use /schedule edit")
-	p.settle()
-	p.see("#rows .text", "the agenda")
 }

@@ -279,65 +279,6 @@ func TestStatusReportsOverdueMessages(t *testing.T) {
 	})
 }
 
-// /edit and /delete without a number would change the last posted message, and publish the scheduled text.
-func TestEditAfterSchedulingChangesNoPostedMessage(t *testing.T) {
-	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
-		expectRefusal := func(d *device, line, want string) {
-			t.Helper()
-			d.do(func() { d.Run(line, nil) })
-			w.await("the refusal of "+line, func() bool { return strings.Contains(d.st.Notice, want) })
-			d.st.Notice = ""
-		}
-		bob.do(func() { // Neither line has a response yet.
-			bob.Run("the agenda", nil)
-			bob.Run("/schedule 1d: we are closing the ofice", nil)
-		})
-		expectRefusal(bob, "/edit we are closing the office", "use /schedule edit")
-		w.await("the entry", func() bool { return bob.st.Personal.Scheduled() != nil })
-		agenda := w.stored("tea", "the agenda")[0].Seq
-		expectRefusal(bob, "/delete", "use /schedule cancel")
-		expectRefusal(bob, fmt.Sprint("/edit ", agenda, " offices close"), "use /schedule edit")
-		w.expectStored("tea", "the agenda", 1)
-
-		bob.run("/edit #%d the new agenda", agenda)
-		bob.run("a typo")
-		bob.run("/edit no typo")
-		w.await("both edits", func() bool { return len(w.stored("tea", "the new agenda"))+len(w.stored("tea", "no typo")) >= 2 })
-
-		bob.schedule("4s: posted meanwhile")
-		expectRefusal(bob, "/schedule tomorow 9am: mistyped", "cannot read")
-		w.pass(10 * time.Second)
-		w.expectStored("tea", "posted meanwhile", 1)
-		expectRefusal(bob, "/edit corrected", "your last line was a /schedule")
-
-		bob.schedule("20s: posted first")
-		bob.schedule("40s: posted second")
-		w.pass(30 * time.Second)
-		w.expectStored("tea", "posted first", 1)
-		expectRefusal(bob, "/edit posted last", "use /schedule edit")
-		w.pass(20 * time.Second)
-		bob.run("/edit posted last") // The user's last message is posted now.
-		w.await("the edit", func() bool { return len(w.stored("tea", "posted last")) > 0 })
-		w.expectStored("tea", "posted first", 1)
-
-		entry := bob.schedule("1d: sent early")
-		bob.run("a remark")
-		w.pass(time.Second)
-		w.cluster.lacksSteps.Store(true) // The message takes a while, as in slow mode.
-		bob.run("/schedule send %d", entry.Seq)
-		w.pass(time.Second)
-		expectRefusal(bob, "/delete", "you last scheduled a message")
-		w.expectStored("tea", "a remark", 1)
-
-		entry = bob.schedule("1d: for tea")
-		w.open(bob, w.room("general"))
-		bob.run("in another room")
-		bob.run("/schedule edit %d secrte", entry.Seq)
-		w.pass(time.Second)
-		expectRefusal(bob, "/edit secret", "your last line was a /schedule")
-	})
-}
-
 // A cancellation that has no response is shown while it waits, and is listed after a restart.
 func TestUnansweredCancellationIsListed(t *testing.T) {
 	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
@@ -359,7 +300,7 @@ func TestUnansweredCancellationIsListed(t *testing.T) {
 	})
 }
 
-// Offline, /delete takes back the last /schedule. The next start runs the lines that still wait, with their first times.
+// Offline, /delete takes back the preceding /schedule. The next start runs the lines that still wait, with their first times.
 func TestWaitingSchedulingIsTakenBackOrResumed(t *testing.T) {
 	onVirtualTime(t, func(t *testing.T, w *team, _ *device) {
 		w.stopDevices()
@@ -374,10 +315,8 @@ func TestWaitingSchedulingIsTakenBackOrResumed(t *testing.T) {
 		due := time.Now().Add(4 * time.Hour)
 		bob.run("/schedule 4h: resumed")
 		bob.run("/schedule 1m: regret")
-		bob.run("/schedule 2m: regret again")
+		bob.run("/delete")
 		bob.run("/schedule cancel %d", cancelled.Seq)
-		bob.run("/delete")
-		bob.run("/delete")
 		bob.stop()
 
 		time.Sleep(20 * time.Second)
@@ -392,6 +331,5 @@ func TestWaitingSchedulingIsTakenBackOrResumed(t *testing.T) {
 			t.Errorf("got the entries %+v, want the first, and one for %v", got, due)
 		}
 		w.expectStored(kept.Notes, "regret", 0)
-		w.expectStored(kept.Notes, "regret again", 0)
 	})
 }
