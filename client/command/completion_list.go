@@ -36,15 +36,20 @@ func Completions(s state.State, text string) (word string, list []string) {
 	return text[last:], candidates(s, strings.ToLower(text[last:]), text[:last])
 }
 
-// IsPlainWord reports whether a word that Completions has returned may be meant as it is, so that only Tab completes it.
-// That is true of a word without a sign, and of the words after a complete username, as in "@ian i" with Ian Ito.
-func IsPlainWord(s state.State, word string) bool {
+// IsPlainWord reports whether a result of Completions may be meant as it is, so that only Tab completes it. That is true of
+// a word without a sign, and of the words after a complete username, as in "@ian i" with Ian Ito. "@Tom Ba" is not plain
+// even if there is a user tom: it continues "Tom Baker" exactly, including the capitals, and would notify the wrong Tom.
+func IsPlainWord(s state.State, word string, list []string) bool {
 	name, hasSign := cutMention(word)
 	if !hasSign {
 		return !isRoomWord(word) && !strings.HasPrefix(word, ":") && !strings.HasPrefix(word, "/")
 	}
 	user, _, hasMoreWords := strings.Cut(strings.ToLower(name), " ")
-	return hasMoreWords && (user == s.User || s.KnowsUser(user) || s.IsListedMember(user))
+	followsUsername := hasMoreWords && (user == s.User || s.KnowsUser(user) || s.IsListedMember(user))
+	isDisplayName := name != strings.ToLower(name) && slices.ContainsFunc(list, func(completion string) bool {
+		return strings.HasPrefix(s.Profiles.Get(CompletedUser(completion)).Name, name)
+	})
+	return followsUsername && !isDisplayName
 }
 
 // DescribeCompletion returns what a list shows beside one of the Completions of a word.

@@ -98,10 +98,10 @@ func TestIsPlainWord(t *testing.T) {
 	for text, want := range map[string]bool{
 		"@bo": false, "(＠bo": false, "#g": false, ":ta": false, "/jo": false, "hi @Priya S": false,
 		"@bob ask al": true, "@bob, al": true, "/dm @bob ask al": true, "/me waves at bo": true, "/dm Priya S": true,
-		"@alex m": true, "@Alex M": true,
+		"@alex m": true, "@Alex m": true, "@alex M": true, "@Alex M": false, "thanks @Alex Wong": false,
 	} {
 		word, list := Completions(s, text)
-		if got := IsPlainWord(s, word); got != want || len(list) == 0 {
+		if got := IsPlainWord(s, word, list); got != want || len(list) == 0 {
 			t.Errorf("%q with the list %q: got %v for %q, want %v and a list", text, list, got, word, want)
 		}
 	}

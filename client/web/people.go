@@ -273,7 +273,7 @@ func completionsOf(st state.State, text string) *completions {
 	for i, completion := range list {
 		names[i] = oneLine(command.DescribeCompletion(st, word, completion))
 	}
-	return &completions{Text: text, Word: word, List: list, Names: names, IsPlain: command.IsPlainWord(st, word)}
+	return &completions{Text: text, Word: word, List: list, Names: names, IsPlain: command.IsPlainWord(st, word, list)}
 }
 
 // lookUpCompletions requests the users or rooms that may complete text, and reports whether they are still pending.

@@ -93,7 +93,8 @@ func TestLongWebNamesCompleteWhenTheUserMeansThem(t *testing.T) {
 		{"@Noa S", "<Enter>", "@usha "},
 		{"@ian call me", "<Tab>", "@ian call megan "},
 		{"@ian call me", "<ArrowDown>|<Enter>", "@ian call megan "},
-		{"@Ian In", "<Tab>", "@ito "},
+		{"@Ian In", "<Enter>", "@ito "},
+		{"@ian in", "<Tab>", "@ito "},
 	} {
 		d.typeText(c.text)
 		d.awaitCompletions()
