@@ -4,13 +4,13 @@
 import {hasText, isCommand, laneOf, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
-import {captions, entries, entryOf, hasFailed, isHeld, rewrite, transmitted, withEdit} from './entries.js'
+import {captions, entries, entryOf, hasFailed, isHeld, pendingEntries, rewrite, transmitted, withEdit} from './entries.js'
 import {isBehind, isRemoval, lacksNumber, mayWait} from './entry_order.js'
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {noteSent, noteSuccess, showNotice, showOffline} from './notices.js'
 import {isPlaceholder, newID, pageID, placeholderFor, state, targetOf} from './state.js'
 import {save} from './storage.js'
-import {showUnsent} from './unsent_rows.js'
+import {noticeableWait, showUnsent} from './unsent_rows.js'
 
 export const notOpened = 'Not sent: the room did not open.'
 /** @type {(entry: Entry, option: Option) => void} */
@@ -50,13 +50,22 @@ export function newEntry({room, label}, text) {
 }
 
 /**
+ * holderFor returns the tab that must send an entry. A message joins the waiting entry before it, and a change joins its
+ * message. One session then keeps their order, can take them back, and hands all of them to the shard when the tabs close.
+ * @param {Entry} entry
+ */
+function holderFor({room, at, target, command, isNew}) {
+	const waiting = entries().filter(other => other.room === room && other.at < at && !other.failure)
+	const ahead = waiting.findLast(other => target ? other.id === target : !command && !other.command)
+	return ahead && isNew ? ahead.heldBy : pageID
+}
+
+/**
  * post stores an entry, and sends it if possible. It throws if the browser has no space.
  * @param {Entry} entry
  */
 export function post(entry) {
-	// Only the session that has a waiting message can take it back, or knows when it is stored.
-	const target = entry.isNew ? entryOf(entry.target ?? '') : null
-	const held = {...entry, heldBy: target && !target.failure ? target.heldBy : pageID}
+	const held = {...entry, heldBy: holderFor(entry)}
 	save('out.' + entry.id, JSON.stringify(held))
 	noteSent(entry.id)
 	transmit(held)
@@ -271,7 +280,8 @@ export function showOutbox() {
 
 	const waiting = all.filter(entry => !hasFailed(entry) && entry.do === 'send').length
 	const offline = `${state.refusal || 'Offline. Reconnecting…'} ${waiting ? waiting + ' waiting to be sent.' : ''}`
-	const text = state.online ? state.page.status : offline
+	const isElsewhere = pendingEntries().some(entry => !isHeld(entry) && Date.now() - entry.at > noticeableWait)
+	const text = state.online ? state.page.status || (isElsewhere ? 'Waiting to be sent by another tab.' : '') : offline
 	if ($('status').textContent !== text) $('status').textContent = text
 	$('status').className = state.online ? '' : 'offline'
 }

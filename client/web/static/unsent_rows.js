@@ -5,8 +5,8 @@ import {$, find, findAll, instantiate} from './dom.js'
 import {changeOf} from './entries.js'
 import {isPlaceholder, state} from './state.js'
 
-/** Most entries are gone within so many milliseconds, and need no buttons. */
-const buttonDelay = 1000
+/** Most entries are gone within so many milliseconds, and need no buttons or explanation. */
+export const noticeableWait = 1000
 
 /** @type {HTMLElement[]} the texts that have the note of a change */
 let changed = []
@@ -112,7 +112,7 @@ function showEntry(entry, shown, isFailed) {
 		if (!entry.command) row.tabIndex = -1
 		find(row, '[data-do=recall]', HTMLElement).hidden = !!entry.file
 		showUser(row)
-		setTimeout(() => document.getElementById(entry.id)?.classList.add('late'), state.online ? buttonDelay : 0)
+		setTimeout(() => document.getElementById(entry.id)?.classList.add('late'), state.online ? noticeableWait : 0)
 	}
 	showButtons(row, entry)
 	const text = find(row, '.text span', HTMLElement)

@@ -165,7 +165,8 @@ func TestLongWebWaitingMessagesCanBeChanged(t *testing.T) {
 	p.await("document.activeElement.matches('dialog input')")
 	p.eval("$('dialog form input[required]').value = 'Tea?'; $('dialog textarea').value = 'yes\\nno'")
 	p.click("dialog button", "Post poll")
-	p.typeText("y")
+	p.await("$('#panel-waiting')")
+	p.pressEach("y")
 	p.press("Enter", 0)
 	p.click("#outbox article:nth-child(2) [data-do=delete]", "")
 	p.await("$$('#outbox article').length === 2")
@@ -348,6 +349,22 @@ func TestLongWebNewTabLeavesAWaitingMessageToItsHolder(t *testing.T) {
 	d.tabs[1].eval(fmt.Sprintf("localStorage['px.out.w1'] = %q", entry))
 	d.reload(1)
 	d.awaitTexts("old a b c x")
+}
+
+func TestLongWebClosedTabsHandOverInOrder(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.waitInSlowMode("x")
+	d.enter(1, "y")
+	d.tabs[1].see("#status", "another tab")
+	d.enter(0, "z")
+	d.tabs[0].see("#status", "3 waiting")
+	for _, p := range d.tabs {
+		p.close()
+	}
+	d.set(inHall, comms.FactSlow, "")
+	d.awaitTexts("old a b c x y z")
 }
 
 // While the shard is down, the user alternates between the tabs. Then one of them stops taking part.
