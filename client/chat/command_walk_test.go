@@ -101,6 +101,9 @@ func (line walkedLine) walk(t *testing.T, link, from string) {
 	}
 	isCorrectable := a.st.Draft().String() == line.typed
 	a.typed(nextText + "\n")
+	if typed, _ := syntax.Parse(line.typed); typed.Row().Target == syntax.OwnMessage && a.input.Pick(1) {
+		a.input.Answer()
+	}
 	a.runFor(RequestTimeout)
 
 	server.Mu.Lock()

@@ -282,9 +282,9 @@ func TestLongWebScheduledMessageIsMarkedAndCancelled(t *testing.T) {
 	ada.say("/schedule 2h: the contract")
 	ada.await("!$('.unsent') && !!$('#scheduled').textContent")
 	ada.say("/delete")
-	ada.see(".failed", "use /schedule cancel")
-	ada.press("ArrowUp", 0)
-	ada.see("#notice", "in Send later")
+	ada.see("#question", "posted and cleaned up")
+	ada.press("Escape", 0)
+	ada.seeInput("/delete")
 
 	ada.click("nav [data-do=notes]", "")
 	ada.see(".scheduled-mark", "to #general")

@@ -16,14 +16,14 @@ const zoneIsUnknown = "your time zone is unknown; set it first, as in /set timez
 func TestSSHUserSchedulesOnlyInAKnownZone(t *testing.T) {
 	t.Parallel()
 	h := startSSH(t, useSharedCluster(t, "sshzones"))
-	key, term := h.newKey("zoe", "ed25519"), newTerminal(t)
+	key, term := h.newKey("zara", "ed25519"), newTerminal(t)
 	open := func(name, terminal, options string) *pane {
-		arguments := strings.Join(h.ssh("zoe", key)[1:], " ")
+		arguments := strings.Join(h.ssh("zara", key)[1:], " ")
 		return term.open(name, 120, 30, "TERM="+terminal+" exec ssh "+options+" "+arguments)
 	}
 	const line = "/schedule 9am: Good morning"
 	screen := open("screen", "xterm-256color", "")
-	screen.seeRegistered("zoe")
+	screen.seeRegistered("zara")
 	screen.line("/join sshzones")
 	screen.seeText("#sshzones  ")
 	screen.line(line)
@@ -90,8 +90,9 @@ func TestLongWebSchedulesOnlyInAKnownZone(t *testing.T) {
 	ada.click("#schedule", "")
 	ada.see("#schedule-draft", "Your time zone is unknown")
 	ada.click("dialog button", "Tomorrow at 9:00")
-	ada.see("body", zoneIsUnknown)
-	ada.await("$('#input').value.endsWith('Good morning')")
+	ada.see("#rejection", zoneIsUnknown)
+	ada.seeInput("Good morning")
+	ada.press("Escape", 0)
 
 	ada.click("#input", "")
 	ada.eval("$('#input').select()")

@@ -108,7 +108,9 @@ func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*cli
 	p.see("dialog button", "Recover this account")
 	check("admin-member")
 	var width, height int
-	fmt.Sscan(p.eval("innerWidth + ' ' + innerHeight"), &width, &height)
+	if _, err := fmt.Sscan(p.eval("innerWidth + ' ' + innerHeight"), &width, &height); err != nil {
+		t.Fatal(err)
+	}
 	p.resize(390, 500)
 	p.click("dialog button", "Recover this account")
 	link := shownLink("#link=kofi.")
