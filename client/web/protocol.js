@@ -51,7 +51,7 @@
 /** @typedef {{onScreen: number[], unsent?: string[], newest: number, isBlank: boolean, isPasted?: boolean, previous?: {id: string}}} Sight */
 /** @typedef {{room: string, text: string, does: string, seq: number, line: string, fix: string}} Description */
 /** @typedef {{label: string, line: string, exact: boolean}} Option */
-/** @typedef {{text: string, seq: number, options: Option[], message?: MessageRef}} Question with message, it confirms a change of that */
+/** @typedef {{text: string, seq: number, options: Option[], message?: MessageRef}} Question */
 
 /**
  * @typedef {object} Frame

@@ -123,7 +123,7 @@ function submit() {
 }
 
 onAnswer((entry, option) => {
-	const message = entry.question?.message
+	const message = entry.question?.message // The options cannot name it, because it may have no number yet.
 	if (!option.exact && isIncomplete(entry.text.trim())) { // An unknown command may have meant another room.
 		const isBehind = (/** @type {Entry} */ other) => other.room === entry.room && other.at > entry.at && !!other.isNew
 		failEntries(state, isBehind, 'Not sent: it followed an unknown command.')
