@@ -6,7 +6,7 @@ import {send} from './connection.js'
 import {fail} from './destination.js'
 import {$, closest, dialog, findAll, input} from './dom.js'
 import {context} from './drafts.js'
-import {pendingEntries} from './entries.js'
+import {isHeld, pendingEntries} from './entries.js'
 import {format} from './formatting.js'
 import {hasRows} from './intent.js'
 import {choose, linkOf} from './navigation.js'
@@ -72,14 +72,20 @@ function chooseNeighbour(step, onlyUnread) {
 	if (link && link !== links[at]) choose(linkOf(link))
 }
 
+/**
+ * expectedEntries returns the entries that are about to be stored. A key must not wait for those that another tab or the
+ * server delays: it would then choose a message that was written meanwhile.
+ */
+const expectedEntries = () => state.page.status ? [] : pendingEntries().filter(isHeld)
+
 /** knowsLastMessage reports whether the page has the text of the user's last message. A command such as /reply may post one. */
 function knowsLastMessage() {
-	const last = pendingEntries().findLast(({command, text}) => !command || postsMessage(text))
+	const last = expectedEntries().findLast(({command, text}) => !command || postsMessage(text))
 	return !!state.failure || (last ? !last.command : hasRows())
 }
 
-/** hasFinalRows reports whether the place shows its messages, including the user's last, or never will by itself. */
-const hasFinalRows = () => !!state.failure || (hasRows() && !pendingEntries().length)
+/** hasFinalRows reports whether the place shows its messages, including the user's last, or will not do so soon. */
+const hasFinalRows = () => !!state.failure || (hasRows() && !expectedEntries().length)
 
 /**
  * selectable returns the messages of the open thread or of the room, followed by the unsent ones.
