@@ -1,11 +1,11 @@
 // The outbox. A message stays in the storage, and is resent under the same ID, until its outcome arrives.
 /** @import {Entry, Option, Question, RoomLink} from '../protocol.js' */
 /** @import {ChosenPlace} from './state.js' */
-import {hasText, isCommand, laneOf, needsNoRoom} from './commands.js'
+import {hasText, isCommand, laneOf, namesRecipient, needsNoRoom} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
 import {captions, entries, entryOf, hasFailed, isHeld, pendingEntries, rewrite, transmitted, withEdit} from './entries.js'
-import {isBehind, isRemoval, lacksNumber, mayWait} from './entry_order.js'
+import {isBehind, isRemoval, lacksNumber, mayReveal, mayWait} from './entry_order.js'
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {noteSent, noteSuccess, showNotice, showOffline} from './notices.js'
 import {isPlaceholder, newID, pageID, placeholderFor, state, targetOf} from './state.js'
@@ -81,10 +81,10 @@ function isStale(entry) {
 /** @param {Entry} entry has failed. If it was to remove a reader, the text behind it needs the user's confirmation. */
 export function withholdAfter(entry) {
 	if (!isRemoval(entry)) return
-	for (const later of entries().filter(other => other.room === entry.room && other.at > entry.at && other.isNew)) {
-		if (later.command && !hasText(later.text)) continue
+	for (const later of entries().filter(other => mayReveal(other, entry) && other.at > entry.at && other.isNew)) {
+		if (later.command && !hasText(later.text) && !namesRecipient(later.text)) continue
 		captions.delete(later.id)
-		rewrite({...later, failure: 'Not sent: a member whom you wanted to remove may still read this room.'})
+		rewrite({...later, failure: 'Not sent: a member whom you wanted to remove may still read the room.'})
 	}
 }
 

@@ -351,6 +351,68 @@ func TestLongWebNewTabLeavesAWaitingMessageToItsHolder(t *testing.T) {
 	d.awaitTexts("old a b c x")
 }
 
+func TestLongWebWaitingMessageIsSelectedAtOnce(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	for in, p := range d.tabs {
+		d.waitInSlowMode("x")
+		d.awaitStorageOf(0)
+		p.see("#outbox", "x")
+		p.eval("$('#input').focus()")
+		p.performAll("<Shift-ArrowUp>|e")
+		p.seeInput("x")
+		d.enter(in, "!")
+		d.enter(1-in, "y")
+		d.endSlowMode("old a b c x! y")
+	}
+}
+
+func TestLongWebLinesThatNameARecipientKeepTheirOrder(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.openNew(inBoard, false)
+	d.tabs[1].click("#rooms a", "general")
+	d.tabs[1].see("#header", "general")
+	d.shard.kill()
+	d.tabs[0].await("$('#status').textContent")
+	d.enter(0, "/ban eve")
+	d.enter(1, "/dm #"+d.rooms[inBoard]+" secret")
+	for i, text := range []string{"one", "two", "three", "four"} {
+		d.enter(i%2, "/dm bob "+text)
+	}
+	d.startShard()
+	d.tabs[1].await(pageOutboxIsEmpty)
+	d.rooms[inHall] = comms.Conversation(randomUserName, "bob")
+	d.post("bob", inHall)
+	if got := strings.Join(d.current(inHall).order, " "); got != "one two three four" {
+		t.Errorf("bob has received %q", got)
+	}
+	if room := d.current(inBoard); !room.hasBan || room.order[len(room.order)-1] != "secret" {
+		t.Errorf("got %v, want the ban and the secret", room)
+	}
+	if d.hasRead("eve", pendingAction{where: inBoard, text: "secret"}) {
+		t.Error("eve has received the secret")
+	}
+}
+
+func TestLongWebLostBanWithholdsTextFromAnotherRoom(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.openNew(inBoard, false)
+	d.tabs[1].click("#rooms a", "general")
+	d.tabs[1].see("#header", "general")
+	d.shard.kill()
+	d.tabs[0].await("$('#status').textContent")
+	d.tabs[1].eval("window.isImpatient = true")
+	d.enter(0, "/ban eve")
+	d.enter(1, "/dm #"+d.rooms[inBoard]+" secret")
+	d.tabs[0].close()
+	d.tabs[1].see(".failed", "may still read")
+}
+
 func TestLongWebClosedTabsHandOverInOrder(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
