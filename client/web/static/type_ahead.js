@@ -214,6 +214,10 @@ addEventListener('paste', e => {
 	enqueue({text, isPasted: true})
 }, true)
 for (const type of ['drop', 'pagehide']) addEventListener(type, () => wait && stop(), true)
+addEventListener('storage', ({key, oldValue}) => {
+	// The keys would choose the message that another tab has just added.
+	if (wait && !dialog.open && key?.startsWith('px.out.') && !oldValue) stop()
+})
 field.addEventListener('compositionstart', () => {
 	isComposing = true
 })
