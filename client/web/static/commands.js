@@ -114,8 +114,8 @@ export function isRepeatable(text) {
 /** @param {string} text */
 const postsInNamedRoom = text => kindOf(text) === 'dm' && /^\S+ +#/.test(text)
 
-/** @param {string} text is a command with a message for the room or the users that it names */
-export const namesRecipient = text => ['dm', 'share'].includes(commandIn(text)?.standard ?? '') && (hasText(text) || !placeIn(text))
+/** @param {string} text is a command that posts in a room without opening it */
+export const postsElsewhere = text => postsInNamedRoom(text) || commandIn(text)?.standard === 'share'
 
 /** @param {string} text */
 export const needsNoRoom = text => kindOf(text) === 'anywhere' || postsInNamedRoom(text)

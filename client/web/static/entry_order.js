@@ -1,7 +1,7 @@
 // The server orders the actions that it has resolved; see state/pending/actions.go. This module decides only which
 // entries must stay in the page for now, because an earlier one has yet to get that far, or is in another tab's session.
 /** @import {Entry} from '../protocol.js' */
-import {carriesText, changeIn, hasText, laneOf, mayMeanLastMessage, namesRecipient} from './commands.js'
+import {carriesText, changeIn, hasText, laneOf, mayMeanLastMessage, postsElsewhere} from './commands.js'
 import {captions, changeOf, entries, entryOf, isHeld} from './entries.js'
 import {placeholderFor} from './state.js'
 
@@ -21,26 +21,13 @@ function isOutsideSession(entry) {
 /** @param {Entry} entry removes a member of a private room, who must not see the text that follows */
 export const isRemoval = ({command, room, text}) => !!command && room.includes('~') && text.startsWith('/ban ')
 
-/** @param {Entry} entry has a recipient whose room only the server can tell */
-const isAddressed = entry => !!entry.command && namesRecipient(entry.text)
-
 /**
- * mayReveal reports whether an entry may be for the room of a removal.
+ * mayReveal reports whether an entry may be for the room of a removal. Only the server can tell which room a line names.
  * @param {Entry} entry
  * @param {Entry} removal
  */
-export const mayReveal = (entry, removal) => entry.room === removal.room || (isAddressed(entry) && !entry.opens)
-
-/**
- * waitsAcrossRooms reports whether an entry with a recipient must not overtake an earlier one, which may be for its room.
- * @param {Entry} entry
- * @param {Entry} earlier
- */
-function waitsAcrossRooms(entry, earlier) {
-	if (!isAddressed(entry) || earlier.failure) return false
-	if (isRemoval(earlier)) return mayReveal(entry, earlier)
-	const mayBeDirect = isAddressed(earlier) || earlier.room.includes('+')
-	return mayBeDirect && !isHeld(earlier) && !earlier.question
+export function mayReveal({room, command, text}, removal) {
+	return room === removal.room || (!!command && postsElsewhere(text))
 }
 
 /**
@@ -87,11 +74,11 @@ function waitsFor(entry, earlier) {
 
 /** @param {Entry} entry must wait for an earlier one */
 export function isBehind(entry) {
-	if (!entry.isNew) return false
-	const earlier = entries().filter(other => other.at < entry.at)
-	if (earlier.some(other => waitsAcrossRooms(entry, other))) return true
-	if (entry.opens && !lacksNumber(entry)) return false
+	if (!entry.isNew || (entry.opens && !lacksNumber(entry))) return false
 	const target = entry.command && entry.target ? entryOf(entry.target) : null
 	if (target && isOutsideSession(target)) return true
-	return earlier.some(other => (other.room === entry.room && waitsFor(entry, other)) || (hasUnplacedText(other) && !freeLaneOf(entry)))
+	return entries().filter(other => other.at < entry.at).some(other => {
+		const sharesRoom = isRemoval(other) ? mayReveal(entry, other) : other.room === entry.room
+		return (sharesRoom && waitsFor(entry, other)) || (hasUnplacedText(other) && !freeLaneOf(entry))
+	})
 }

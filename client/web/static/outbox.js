@@ -1,7 +1,7 @@
 // The outbox. A message stays in the storage, and is resent under the same ID, until its outcome arrives.
 /** @import {Entry, Option, Question, RoomLink} from '../protocol.js' */
 /** @import {ChosenPlace} from './state.js' */
-import {hasText, isCommand, laneOf, namesRecipient, needsNoRoom} from './commands.js'
+import {hasText, isCommand, laneOf, needsNoRoom, postsElsewhere} from './commands.js'
 import {send} from './connection.js'
 import {$} from './dom.js'
 import {captions, entries, entryOf, hasFailed, isHeld, pendingEntries, rewrite, transmitted, withEdit} from './entries.js'
@@ -82,7 +82,7 @@ function isStale(entry) {
 export function withholdAfter(entry) {
 	if (!isRemoval(entry)) return
 	for (const later of entries().filter(other => mayReveal(other, entry) && other.at > entry.at && other.isNew)) {
-		if (later.command && !hasText(later.text) && !namesRecipient(later.text)) continue
+		if (later.command && !hasText(later.text) && !postsElsewhere(later.text)) continue
 		captions.delete(later.id)
 		rewrite({...later, failure: 'Not sent: a member whom you wanted to remove may still read the room.'})
 	}
@@ -222,7 +222,9 @@ export function settle(id, failure) {
 	if (!failure) save('out.' + id, '')
 	else if (entry) rewrite({...entry, question: undefined, failure})
 	else if (!awaited.has(id)) showNotice(failure)
-	if (failure && entry && entry.room !== state.room) showNotice(`In ${entry.label}: ${failure}`) // Its row is out of sight.
+	if (failure && entry && entry.room !== state.room) { // Its row is out of sight.
+		showNotice(`In ${entry.label}: ${isRemoval(entry) ? entry.text + ': ' : ''}${failure}`)
+	}
 	if (captions.delete(id) || (entry && (entry.opens || mayWait(entry)))) transmitWaiting()
 }
 

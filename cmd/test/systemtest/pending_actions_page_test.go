@@ -368,7 +368,22 @@ func TestLongWebWaitingMessageIsSelectedAtOnce(t *testing.T) {
 	}
 }
 
-func TestLongWebLinesThatNameARecipientKeepTheirOrder(t *testing.T) {
+func TestLongWebWaitingKeysSpareAnotherTabsMessage(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.openNew(inHall, false)
+	d.link.hold()
+	d.enter(0, "x")
+	d.tabs[0].performAll("<Shift-ArrowUp>|e| fixed|<Enter>")
+	d.enter(1, "y")
+	d.tabs[0].see("#notice", "no effect")
+	d.link.repair()
+	d.tabs[0].await(pageOutboxIsEmpty + " && $('#input').value.includes('fixed')")
+	d.awaitTexts("old a b c x y")
+}
+
+func TestLongWebTextFromAnotherRoomWaitsForABan(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	d := openTwoTabs(t)
@@ -379,16 +394,8 @@ func TestLongWebLinesThatNameARecipientKeepTheirOrder(t *testing.T) {
 	d.tabs[0].await("$('#status').textContent")
 	d.enter(0, "/ban eve")
 	d.enter(1, "/dm #"+d.rooms[inBoard]+" secret")
-	for i, text := range []string{"one", "two", "three", "four"} {
-		d.enter(i%2, "/dm bob "+text)
-	}
 	d.startShard()
 	d.tabs[1].await(pageOutboxIsEmpty)
-	d.rooms[inHall] = comms.Conversation(randomUserName, "bob")
-	d.post("bob", inHall)
-	if got := strings.Join(d.current(inHall).order, " "); got != "one two three four" {
-		t.Errorf("bob has received %q", got)
-	}
 	if room := d.current(inBoard); !room.hasBan || room.order[len(room.order)-1] != "secret" {
 		t.Errorf("got %v, want the ban and the secret", room)
 	}
