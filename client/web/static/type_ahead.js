@@ -20,6 +20,7 @@ import {isPlaceholder, placeOf, state} from './state.js'
  * @property {() => boolean} isReady
  * @property {boolean} worksOffline the key is replayed if the connection is lost
  * @property {string} place the one that the input belongs to; see placeOf
+ * @property {boolean} [isOutdated] another tab has added a message, which the key would choose
  * @property {Element | null} focus gets the focus back
  */
 
@@ -141,7 +142,7 @@ export function resumeKeys() {
 	const hasLostDialog = bar.parentElement === dialog && !dialog.open
 	const hasQuestion = !dialog.open && !$('question').hidden && steps[0].key?.key === 'ArrowUp' // The keys would answer it.
 	const blocksOfflineUse = !dialog.open && !state.online && !wait.worksOffline
-	if (hasLostDialog || hasQuestion || blocksOfflineUse || wait.place !== placeOf()) return stop()
+	if (hasLostDialog || hasQuestion || blocksOfflineUse || wait.isOutdated || wait.place !== placeOf()) return stop()
 	if (!(state.online ? wait.isReady() : wait.worksOffline)) return
 	endWait()
 	while (steps.length > 0 && !isWaiting()) {
@@ -215,8 +216,7 @@ addEventListener('paste', e => {
 }, true)
 for (const type of ['drop', 'pagehide']) addEventListener(type, () => wait && stop(), true)
 addEventListener('storage', ({key, oldValue}) => {
-	// The keys would choose the message that another tab has just added.
-	if (wait && !dialog.open && key?.startsWith('px.out.') && !oldValue) stop()
+	if (wait && !dialog.open && key?.startsWith('px.out.') && !oldValue) wait.isOutdated = true
 })
 field.addEventListener('compositionstart', () => {
 	isComposing = true
