@@ -62,7 +62,7 @@ function waitsFor(entry, earlier) {
 	const hasOrder = !entry.command || carriesText(entry.text) || !!laneOf(entry.text)
 	const isWaiting = mayWait(earlier) || (hasOrder && isOutsideSession(earlier))
 	if (!lane) {
-		const mayBeTarget = lacksNumber(entry) && !earlier.failure && !earlier.opened
+		const mayBeTarget = lacksNumber(entry) && !earlier.failure
 		const canPass = ['text', 'reaction'].includes(freeLaneOf(earlier)) && !earlier.question
 		return mayBeTarget || (isWaiting && !canPass)
 	}

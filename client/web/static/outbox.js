@@ -94,7 +94,8 @@ function transmit(entry) {
 	if (entry.question || entry.tabs?.length || isBehind(entry)) return
 	if (lacksNumber(entry) && entry.room === state.room) {
 		if (!hasRows() || state.inFrame) return void rewrite({...entry, isNew: true}) // See transmitWaiting.
-		if (entry.sight?.isBlank) entry.sight = {...sight(), unsent: entry.sight.unsent, isPasted: entry.sight.isPasted}
+		const {onScreen, newest, isBlank} = sight()
+		if (entry.sight?.isBlank) entry.sight = {...entry.sight, onScreen, newest, isBlank}
 	}
 	rewrite({...entry, isNew: false, sentBy: entry.sentBy === '' || entry.sentBy === pageID ? pageID : 'several'})
 	transmitted.add(entry.id)

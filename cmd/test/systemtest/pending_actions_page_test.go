@@ -377,10 +377,22 @@ func TestLongWebWaitingKeysSpareAnotherTabsMessage(t *testing.T) {
 	d.enter(0, "x")
 	d.tabs[0].performAll("<Shift-ArrowUp>|e| fixed|<Enter>")
 	d.enter(1, "y")
-	d.tabs[0].see("#notice", "no effect")
 	d.link.repair()
-	d.tabs[0].await(pageOutboxIsEmpty + " && $('#input').value.includes('fixed')")
+	d.tabs[0].see("#notice", "no effect")
+	d.tabs[0].seeInput("e fixed")
 	d.awaitTexts("old a b c x y")
+}
+
+func TestLongWebEditFollowsADirectMessageThatIsOpening(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.openNew(inHall, false)
+	d.link.hold()
+	d.enter(0, "/dm bob typo")
+	d.enter(0, "/edit fixed")
+	d.link.repair()
+	d.tabs[0].see("#rows .text", "fixed")
 }
 
 func TestLongWebTextFromAnotherRoomWaitsForABan(t *testing.T) {
