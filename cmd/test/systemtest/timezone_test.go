@@ -16,14 +16,14 @@ const zoneIsUnknown = "your time zone is unknown; set it first, as in /set timez
 func TestSSHUserSchedulesOnlyInAKnownZone(t *testing.T) {
 	t.Parallel()
 	h := startSSH(t, useSharedCluster(t, "sshzones"))
-	key, term := h.newKey("zara", "ed25519"), newTerminal(t)
+	key, term := h.newKey("zonia", "ed25519"), newTerminal(t)
 	open := func(name, terminal, options string) *pane {
-		arguments := strings.Join(h.ssh("zara", key)[1:], " ")
+		arguments := strings.Join(h.ssh("zonia", key)[1:], " ")
 		return term.open(name, 120, 30, "TERM="+terminal+" exec ssh "+options+" "+arguments)
 	}
 	const line = "/schedule 9am: Good morning"
 	screen := open("screen", "xterm-256color", "")
-	screen.seeRegistered("zara")
+	screen.seeRegistered("zonia")
 	screen.line("/join sshzones")
 	screen.seeText("#sshzones  ")
 	screen.line(line)
