@@ -302,7 +302,9 @@ func (q *Queue) reviseCopy(m client.Message) {
 		return
 	}
 	delete(q.revised, id)
-	if s := q.client.Session(); !m.Mine && (state.Line{Record: m.Record}).Text() != text {
+	// The copy also counts as the acknowledgement of the revised message, if that is in flight under the same ID.
+	mayBeCopy := !m.Mine || part.Count == 0
+	if s := q.client.Session(); mayBeCopy && (state.Line{Record: m.Record}).Text() != text {
 		*q.st = q.st.WithoutWaiting(m.Room, id) // A shard rejects another text under the same ID.
 		fact := comms.ChangeOf(m.Seq, text)
 		q.Add(stateAt(*q.st, m.Room, 0).NewAction(m.Room, fact, commandFor(fact)), Job{
