@@ -93,8 +93,7 @@ func (s *Session) Said(ctx context.Context, from comms.Place) (comms.SaidPage, e
 	return ask[comms.SaidPage](ctx, s, &query{request: request{command: command, tag: command.Tag}})
 }
 
-// AccessOf lists a user's credentials, invitations and roles. It requires an operator. A server before 0.9.0 reports at
-// most the remaining webhooks.
+// AccessOf lists a user's credentials, invitations and roles. It requires an operator.
 func (s *Session) AccessOf(ctx context.Context, name string) (comms.AccountAccess, error) {
 	command := comms.ListDevices{User: name, Access: true, Remaining: true, Tag: newTag()}
 	answer, err := ask[comms.DeviceList](ctx, s, &query{request: request{command: command, tag: command.Tag}})

@@ -66,6 +66,9 @@ type RefusedError struct {
 
 // refusedBy converts a server's error event to a RefusedError.
 func refusedBy(e comms.Error) *RefusedError {
+	if e.Code == comms.CodeUnknownType {
+		e.Message = "the server is older than this client; upgrade the server"
+	}
 	return &RefusedError{Code: e.Code, Message: e.Message, Retry: milliseconds(e.Retry), Reason: e.Reason}
 }
 

@@ -132,7 +132,7 @@ type RoomLink struct {
 	Err   error  // why no shard serves the room
 
 	// ServedBy names the room's shard even in a relayed session, where Shard and Addr are the router's. It is set only
-	// with LinkUp, and not by servers before 0.7.0.
+	// with LinkUp.
 	ServedBy string
 }
 

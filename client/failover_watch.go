@@ -13,7 +13,7 @@ import (
 //  1. The session asks the router for the room's shard, and the router watches the shard that it names.
 //  2. If the room is joined elsewhere, as after a redirect, the session reports that shard, and the router watches it instead.
 //  3. The router responds with the shard that it would have named. If that is another, the session reports again once it
-//     has joined: gossip may not have told the router of a new shard yet, and an older router drops such a report.
+//     has joined: gossip may not have told the router of a new shard yet.
 //  4. When the watched shard is gone, the router sends a notice with the next owner, and watches that one.
 //
 // A shard that is alive but stores nothing causes no notice. The session then asks again, because its records are stuck.

@@ -187,7 +187,7 @@ func (d *download) run(ctx context.Context, s *Session) error {
 	return s.transfer(ctx, d.attempt)
 }
 
-// attempt requests and writes the bytes that earlier attempts did not receive. An older router sends the whole file.
+// attempt requests and writes the bytes that earlier attempts did not receive.
 func (d *download) attempt(t *transferConn) error {
 	request := d.request
 	request.Offset += d.written

@@ -93,29 +93,3 @@ func TestUploadTimesOutOnlyWithoutProgress(t *testing.T) {
 		})
 	}
 }
-
-func TestFileReplyOnOldServerNamesTheCause(t *testing.T) {
-	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
-		c.set(func() {
-			c.intercept = func(_ string, command comms.Command) comms.Event {
-				if m, ok := command.(comms.SendMessage); ok {
-					return comms.Error{Code: comms.CodeBadField, Message: "invalid message with a file", Room: m.Room, ID: m.ID}
-				}
-				return nil
-			}
-		})
-		file := comms.File{Name: "a", Size: 1, SHA256: strings.Repeat("0", 64)}
-		content := comms.Answer{User: "bob", Seq: 1}.Content(file.Content())
-		if _, err := s.PostRecord(client.Pending{Room: "go", Content: content, File: file, Answers: 1}); err != nil {
-			t.Fatal(err)
-		}
-		for e := range s.Events() {
-			if failed, ok := e.(client.SendFailed); ok {
-				if !strings.Contains(failed.Err.Error(), "too old") {
-					t.Errorf("got %v, want an error that names the server's age", failed.Err)
-				}
-				return
-			}
-		}
-	}, "s1")
-}

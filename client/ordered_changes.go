@@ -85,8 +85,7 @@ func (c *Change) Apply(ctx context.Context, change func(context.Context) error) 
 	})
 }
 
-// fetchMissingHead requests the room's head if the response lacked comms.Done.Head, which shards and relaying routers
-// before 0.10.0 omit.
+// fetchMissingHead requests the room's head if the response lacked comms.Done.Head.
 func (c *Change) fetchMissingHead(ctx context.Context) {
 	isMissing := false
 	c.session.updateRoom(c.room, func(*room) { isMissing = c.head == 0 })

@@ -54,27 +54,3 @@ func TestPostRecordSendsCommandForKind(t *testing.T) {
 		}
 	}, "s1")
 }
-
-func TestHereThatOlderServerRejectsIsSentAsText(t *testing.T) {
-	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
-		c.set(func() {
-			c.intercept = func(_ string, command comms.Command) comms.Event {
-				if m, _ := command.(comms.SendMessage); m.Here {
-					return comms.Error{Code: comms.CodeBadField, Message: "no @here", Room: m.Room, ID: m.ID}
-				}
-				return nil
-			}
-		})
-		if _, err := s.PostRecord(client.Pending{Room: "go", Content: "_@here_", Here: true}); err != nil {
-			t.Fatal(err)
-		}
-		for e := range s.Events() {
-			switch e := e.(type) {
-			case client.SendFailed:
-				t.Fatal(e.Err)
-			case client.Message:
-				return
-			}
-		}
-	}, "s1")
-}

@@ -2,7 +2,6 @@ package client_test
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
 	"positivity-exchange/client"
@@ -22,16 +21,15 @@ func TestReactionIsSentAsOneEmoji(t *testing.T) {
 				return comms.Error{Code: comms.CodeBadField, Message: "names no messages", Tag: set.Tag}
 			}
 		})
-		// The response of a shard that does not support reactions.
 		var refused *client.RefusedError
-		if err := s.React(t.Context(), "go", 7, "👍🏽"); !errors.As(err, &refused) || !strings.Contains(refused.Message, "does not support reactions") {
-			t.Errorf("an older shard refuses: %v", err)
+		if err := s.React(t.Context(), "go", 7, "👍🏽"); !errors.As(err, &refused) {
+			t.Errorf("got %v, want the rejection", err)
 		}
 		if got := <-sent; got.Key != "m.7+👍" || got.Value != "" {
 			t.Errorf("sent %+v", got)
 		}
 		if err := s.TakeBack(t.Context(), "go", 7, "👍"); err == nil {
-			t.Error("TakeBack succeeded on an older shard")
+			t.Error("TakeBack succeeded despite the rejection")
 		}
 		if got := <-sent; got.Key != "m.7-👍" {
 			t.Errorf("sent %+v", got)

@@ -20,7 +20,7 @@ type request struct {
 func (r *request) matches(e comms.Event, room, tag string) bool {
 	switch refused := e.(type) {
 	case comms.Error:
-		// An older server that does not know the command sends this error without a room or tag, unless it echoes tags.
+		// A server that does not know the command may send this error without a room or tag.
 		if refused.Code == comms.CodeUnknownType && tag == "" {
 			return !isInFirstRelease(r.command)
 		}

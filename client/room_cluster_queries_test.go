@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Older versions reject the command without repeating its room and tag.
-func TestSearchOnOldShardExplainsError(t *testing.T) {
+// A server may reject an unknown command without repeating its room and tag.
+func TestUnknownCommandAsksForAnUpgrade(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
 		c.intercept = func(server string, command comms.Command) comms.Event {
@@ -23,32 +23,11 @@ func TestSearchOnOldShardExplainsError(t *testing.T) {
 	})
 	_, err := s.Search(t.Context(), comms.SearchRoom{Room: "go", Text: "x", Limit: 1})
 	var refused *client.RefusedError
-	if !errors.As(err, &refused) || !strings.Contains(err.Error(), "#go runs a version of px that cannot search") {
+	if !errors.As(err, &refused) || !strings.Contains(err.Error(), "upgrade the server") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := s.History(t.Context(), comms.History{Room: "go", Limit: 1}); err != nil {
 		t.Errorf("history afterwards: %v", err)
-	}
-}
-
-// The calls must not wait forever.
-func TestFactCallsFailOnOldShard(t *testing.T) {
-	c, s := connected(t, "s1")
-	c.set(func() {
-		c.intercept = func(server string, command comms.Command) comms.Event {
-			switch command.(type) {
-			case comms.SetFact, comms.ListFacts:
-				return comms.Error{Code: comms.CodeUnknownType, Message: "no command has that name"}
-			}
-			return nil
-		}
-	})
-	var refused *client.RefusedError
-	if err := s.SetFact(t.Context(), "go", comms.Fact{Key: "guests", Value: "no"}); !errors.As(err, &refused) || refused.Code != comms.CodeUnknownType {
-		t.Errorf("set: %v", err)
-	}
-	if _, err := s.Facts(t.Context(), "go"); !errors.As(err, &refused) || refused.Code != comms.CodeUnknownType {
-		t.Errorf("list: %v", err)
 	}
 }
 

@@ -98,7 +98,7 @@ func (s *Session) dialRouter(addr string, now time.Time) {
 	hello := comms.Hello{Version: comms.Version, User: s.user, Claim: s.opts.Claim, Code: s.opts.Code, Device: s.opts.Device}
 	hello.Discover = s.relay == nil // Even with FixedRouters, the list shows which addresses are relaying routers.
 	if l.learned {
-		// Routers of earlier releases ignore Cluster. Do not let one in another cluster register the account again.
+		// The address may now belong to another cluster, which must not register the account again.
 		hello.Cluster, hello.Claim = s.routers.expectedCluster(), hello.Claim && !s.authenticated
 	} else if hello.Claim && s.routers.prefersKnownCluster() { // Do not register the account in a cluster that is then avoided.
 		hello.Cluster = s.routers.expectedCluster()

@@ -123,8 +123,7 @@ func (s *Session) WhyGuest() (why error) {
 	return why
 }
 
-// HasNames reports whether the cluster supports accounts; see Options.Claim. In a cluster whose data is still in the
-// first release's format, all users are guests.
+// HasNames reports whether the cluster supports accounts, which it always does from release 0.13.0 on.
 func (s *Session) HasNames() (has bool) {
 	s.inspect(func() { has = s.hasAccounts })
 	return has

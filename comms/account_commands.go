@@ -96,7 +96,6 @@ const (
 	// SignOutKey removes Key from the account, even if it is the last one. A gateway sends it for the key's holder.
 	SignOutKey = "signout"
 	// ReplaceKey gives the device with the key in Value the key Key instead. A gateway sends it for the holder of both.
-	// Older servers reject it with CodeBadField.
 	ReplaceKey = "replacekey"
 
 	// FirstCode is like AddCode for an account without devices, such as an imported one. The code lasts seven days. It
@@ -110,8 +109,7 @@ const (
 	PinPartition = "pin"
 )
 
-// Account operations for balancing the shards' load. They require the cluster secret, and older servers reject them with
-// CodeBadField.
+// Account operations for balancing the shards' load. They require the cluster secret.
 const (
 	// SetException assigns a partition that no operator has pinned to a shard; see PartitionPin.Exception. Value is the
 	// partition's number, a space and the shard's name, or only the number to drop the exception. If Code is set, the
@@ -122,7 +120,7 @@ const (
 	SetAutoRebalance = "rebalance"
 )
 
-// Account operations for Web Push. Older servers reject them with CodeBadField.
+// Account operations for Web Push.
 const (
 	// SetSubscription stores the subscription of the device Key, and sends it a test notification. Value is the endpoint,
 	// the browser's public key, its authentication secret and DeviceList.PushKey, separated by spaces. An empty Value
@@ -140,7 +138,7 @@ const (
 	ResetPushKey = "pushreset"
 )
 
-// Account operations for passkeys, which RemoveKey revokes by name. Older servers reject them with CodeBadField.
+// Account operations for passkeys, which RemoveKey revokes by name.
 const (
 	// AddPasskey adds a passkey named Device. Value is its credential ID and its public key (a DER SubjectPublicKeyInfo),
 	// both in base64url, separated by a space. Routers accept it from the account's owner.
@@ -150,7 +148,7 @@ const (
 	UsePasskey = "usepasskey"
 )
 
-// Account operations for single sign-on. They require the cluster secret, and older servers reject them with CodeBadField.
+// Account operations for single sign-on. They require the cluster secret.
 const (
 	// SignOn records that a provider has authenticated the identity in Value, and adds the device Key. An identity
 	// without an account registers User, or is linked to User, which must have Key or the device code in Code.

@@ -1,6 +1,6 @@
 package comms
 
-// Keys in a PersonalRoom for do not disturb and for the room list. Older servers reject them with CodeBadField.
+// Keys in a PersonalRoom for do not disturb and for the room list.
 const (
 	// FactPause is the time until which the user's notifications are silenced, in Unix milliseconds.
 	FactPause = "dnd"
@@ -8,7 +8,7 @@ const (
 	// "22:00-07:00 Europe/Berlin". FactTimeZone overrides that zone.
 	FactQuiet = "quiet"
 	// FactStar is a key prefix, followed by a room name. The value is "yes" if the room is listed first. Any other
-	// value names the room's section of the list. Older servers reject such a name, and older clients show a star for it.
+	// value names the room's section of the list.
 	FactStar = "star."
 	// FactOrder is "name" if the room list is alphabetical.
 	FactOrder = "order"

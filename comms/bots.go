@@ -1,8 +1,7 @@
 package comms
 
 // Account operations for bots. A bot is an account that belongs to a user, and whose devices are API tokens. The owner
-// may also send AddHook, RemoveKey and SetDisplayName for the bot, and operators RemoveKey. Older servers reject these
-// operations with CodeBadField.
+// may also send AddHook, RemoveKey and SetDisplayName for the bot, and operators RemoveKey.
 const (
 	// AddBot registers User as a bot of the sender, unless it is one already. If Value is a public key, it becomes a
 	// token of the bot.
@@ -19,7 +18,7 @@ const (
 )
 
 // FactInbox is a key prefix in a PersonalRoom, followed by a room name. The value is the Position up to which a program
-// has processed that room; see package client/bot. Older servers reject it with CodeBadField.
+// has processed that room; see package client/bot.
 const FactInbox = "inbox."
 
 // Bot describes a bot to its owner or to an operator.

@@ -16,7 +16,7 @@ type Focus struct {
 	Limit int    `json:"n"`               // maximum length of Activity.Rooms and of Activity.Readers: 1 to MaxPage
 }
 
-// Activity is a snapshot of the cluster's current load. It omits shards that do not respond or run an older version.
+// Activity is a snapshot of the cluster's current load. It omits shards that do not respond.
 type Activity struct {
 	Shards  []ShardActivity  `json:"shards"`
 	Rooms   []RoomActivity   `json:"rooms"`             // slow rooms first, then the busiest
@@ -48,7 +48,7 @@ type ShardActivity struct {
 	Start  string          `json:"start,omitempty"`  // instructions for restarting the shard; sent only to holders of the cluster secret
 
 	// Load is the estimated CPU time, in microseconds, of the records that the shard has stored and delivered since it
-	// started. It is nil if the shard or the router runs an older version.
+	// started.
 	Load *uint64 `json:"load_us,omitempty"`
 }
 

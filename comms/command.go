@@ -75,7 +75,7 @@ type SendMessage struct {
 	// built with Answer.Content.
 	Answers uint64 `json:"answers,omitempty"`
 	// AnswersTime is the Record.Time of that message as the sender saw it, or 0. The shard rejects the reply if storage has
-	// since lost the message, whose number another may have taken. Servers before 0.7.0 ignore it.
+	// since lost the message, whose number another may have taken.
 	AnswersTime int64 `json:"answers_t,omitempty"`
 	// InThread keeps a reply in its thread; see Fields.InThread. Set it on every part of a long reply. The shard drops it
 	// from other messages, and in direct conversations and groups.
@@ -84,15 +84,15 @@ type SendMessage struct {
 	File File `json:"file,omitzero"`
 	// AfterFile is the ID of a file that the sender has just posted, with the same Answers and InThread; it need not be
 	// acknowledged yet. This record, a further file or the comment, then forms one message with it; see Fields.Files.
-	// If there is no such file, or the server is older than 0.7.0, the record is stored as a message of its own.
+	// If there is no such file, the record is stored as a message of its own.
 	AfterFile string `json:"after_file,omitempty"`
-	// NoWait makes the shard reject the message with CodeTooMany if slow mode would delay it. Older servers ignore it.
+	// NoWait makes the shard reject the message with CodeTooMany if slow mode would delay it.
 	NoWait bool `json:"no_wait,omitempty"`
 	// Here notifies the users who are in the room. Content must contain @here; see MentionsHere. The shard rejects the
 	// message with CodeNotAllowed if the sender lacks permission, or the room's limit is reached.
 	Here bool `json:"here,omitempty"`
 	// Everyone is like Here for all members of the room, also absent ones. The shard drops it unless Content contains
-	// @channel or @everyone (see MentionsEveryone), and in direct conversations and groups. Older servers always drop it.
+	// @channel or @everyone (see MentionsEveryone), and in direct conversations and groups.
 	Everyone bool `json:"everyone,omitempty"`
 }
 
@@ -166,14 +166,14 @@ type SearchRoom struct {
 	Words WordQuery `json:"words,omitzero"`
 
 	// Also names more rooms for the same search. The shard searches those that it serves and that the user may read, and
-	// returns them in SearchPage.Also. Limit then counts the newest matches of all rooms together. Older servers ignore
-	// Also, so repeat the request for every room that the response omits.
+	// returns them in SearchPage.Also. Limit then counts the newest matches of all rooms together. Repeat
+	// the request for every room that the response omits.
 	Also SearchCursors `json:"also,omitempty"`
 	// Thread replaces Text and Words: it selects the replies in the thread that contains the message with this sequence
-	// number. It excludes Also. Older servers ignore it, and then leave SearchPage.Root 0.
+	// number. It excludes Also.
 	Thread uint64 `json:"thread,omitempty"`
 	// Followed replaces Text, Words and Thread: it selects the threads that the user follows, in the order of their
-	// newest replies, for SearchPage.Followed. Older servers ignore it.
+	// newest replies, for SearchPage.Followed.
 	Followed bool `json:"followed,omitempty"`
 }
 
@@ -193,8 +193,7 @@ type WordQuery struct {
 type CreateRoom struct {
 	Room        string `json:"r"`
 	Description string `json:"d,omitempty"`
-	// Members holds usernames separated by spaces, and makes the room a group of these users and the sender. Older
-	// servers ignore it and make the sender the room's owner, so check the result with ListFacts.
+	// Members holds usernames separated by spaces, and makes the room a group of these users and the sender.
 	Members string `json:"members,omitempty"`
 }
 
@@ -267,10 +266,10 @@ type Call struct {
 	Time  int64  `json:"t"`               // when the message was stored, Unix milliseconds
 	Text  string `json:"c,omitempty"`     // the start of the message, on one line
 	Joins bool   `json:"joins,omitempty"` // the user currently has a client in the room
-	Seq   uint64 `json:"seq,omitempty"`   // the message's sequence number, used to reread it before notifying; 0 from older shards
+	Seq   uint64 `json:"seq,omitempty"`   // the message's sequence number, used to reread it before notifying
 	Tag   string `json:"tag,omitempty"`
 
-	Reason string `json:"reason,omitempty"` // one of the Reason constants; "" from older shards
+	Reason string `json:"reason,omitempty"` // one of the Reason constants
 	Edit   uint64 `json:"edit,omitempty"`   // the sequence number of the edit that has added the mention, if one has
 
 	Title string `json:"title,omitempty"` // the room's FactTitle, which the notifying shard reads from storage
@@ -280,7 +279,7 @@ type Call struct {
 	Add bool `json:"add,omitempty"`
 
 	// Failure is the reason why a push notification failed, or "" if it succeeded. It is used only if Room is empty,
-	// which makes the command a delivery report instead of a notification request. Older shards reject such reports.
+	// which makes the command a delivery report instead of a notification request.
 	Failure string `json:"failure,omitempty"`
 }
 

@@ -28,7 +28,7 @@ type DeviceList struct {
 	Remaining []Device      `json:"remaining,omitempty"` // see ListDevices.Remaining
 	Access    AccountAccess `json:"access,omitzero"`     // see ListDevices.Access
 
-	// Only a response to ListDevices.Bots has these. Older servers omit them.
+	// Only a response to ListDevices.Bots has these.
 	Bots            []Bot `json:"bots,omitempty"` // the user's bots, or all bots for an operator
 	MayCreateBots   bool  `json:"may_create_bots,omitempty"`
 	BotsByOperators bool  `json:"bots_by_operators,omitempty"` // see SetBotCreators

@@ -17,10 +17,10 @@ type Error struct {
 	// Error with CodeReplaced and no ID ends that membership.
 	Seat    uint64 `json:"seat,omitempty"`
 	Cluster string `json:"cluster,omitempty"` // the cluster's name; set when a router rejects a login
-	Reason  string `json:"reason,omitempty"`  // one of the Reason constants, or empty; older servers never set it
+	Reason  string `json:"reason,omitempty"`  // one of the Reason constants, or empty
 }
 
-// Reasons tell apart rejections that share a code, because older clients handle only that code. Reasons may be added,
+// Reasons tell apart rejections that share a code. Reasons may be added,
 // so treat an unknown one as none.
 const (
 	ReasonPrivate    = "private"    // the server is private; the login requires a valid invitation or device code

@@ -58,13 +58,13 @@ type UserJoinedRoom struct {
 	Title    string `json:"title,omitempty"`     // see FactTitle
 	Archived bool   `json:"archived,omitempty"`  // see FactArchived
 	ReadOnly string `json:"read_only,omitempty"` // why the user cannot post; empty if the user can
-	// ReadOnlyNamesAt has the byte offsets of the usernames in ReadOnly, separated by spaces. It is empty before 0.7.0.
+	// ReadOnlyNamesAt has the byte offsets of the usernames in ReadOnly, separated by spaces.
 	ReadOnlyNamesAt string `json:"read_only_names_at,omitempty"`
 
 	// Slow is the interval of slow mode in milliseconds, unless the user is exempt. It is 0 before 0.11.0.
 	Slow int64 `json:"slow,omitempty"`
 
-	Shard string `json:"shard,omitempty"` // name of the room's shard, also if a router relayed the join; empty before 0.7.0
+	Shard string `json:"shard,omitempty"` // name of the room's shard, also if a router relayed the join
 
 	Audience Audience `json:"audience,omitzero"`
 }
@@ -198,6 +198,7 @@ type Welcome struct {
 	Own     bool   `json:"own,omitempty"`     // routers only: the client is authenticated as the account
 	Guest   string `json:"guest,omitempty"`   // routers only: why registration failed, leaving the client a guest
 	Names   bool   `json:"names,omitempty"`   // routers only: the cluster supports accounts
+	Release string `json:"release,omitempty"` // the server's Release; empty up to 0.12.0
 
 	Server ServerInfo `json:"server,omitzero"` // routers only
 }

@@ -3,7 +3,7 @@ package comms
 import "encoding/json"
 
 // Operations for ChangeName.Do that concern external accounts, which see only the private rooms and conversations to
-// which they were added. Older servers reject them with CodeBadField.
+// which they were added.
 const (
 	// InviteExternal is like Invite, but registers external accounts, and adds them to the private room in Value. It
 	// requires an operator who owns that room, or the cluster secret.
@@ -22,7 +22,7 @@ const (
 )
 
 // Audience is what the members of a private room must know about the accounts behind its roles. The room's shard
-// derives it, and stores nothing. It is zero for most rooms, and from servers before 0.9.0.
+// derives it, and stores nothing. It is zero for most rooms.
 type Audience struct {
 	External  string `json:"external,omitempty"`  // the external users who can read the room, sorted and separated by spaces
 	Invited   bool   `json:"invited,omitempty"`   // an invitation for external users has uses left

@@ -6,6 +6,9 @@ import "time"
 // responds with CodeVersion.
 const Version = 1
 
+// Release is the number of the release that this source leads to. scripts/package reads this line.
+const Release = "0.13.0"
+
 // Protocol limits. Sizes are in bytes.
 const (
 	MaxCommandFrame = 128 << 10 // one command line, line end included

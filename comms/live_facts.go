@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Keys that require SetFact.Live, and have no value. Older servers reject them with CodeBadField.
+// Keys that require SetFact.Live, and have no value.
 const (
 	// FactAdd is a key prefix, followed by a username. It adds a public room to that user's room list.
 	FactAdd = "add."

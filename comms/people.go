@@ -27,12 +27,12 @@ type PeopleList struct {
 	Tag    string    `json:"tag,omitempty"`
 
 	// Group is the room name that the router suggests for a group of the user and ListPeople.Users. All members get the
-	// same name, and nobody else can compute it. Older routers leave it empty.
+	// same name, and nobody else can compute it.
 	Group string `json:"group,omitempty"`
 
 	Inactive []string `json:"inactive,omitempty"` // those of ListPeople.Users that People omits because they are blocked or deleted
 
-	// In repeats ListPeople.In. Older routers leave it empty, and list all accounts instead.
+	// In repeats ListPeople.In.
 	In   string `json:"in,omitempty"`
 	Size int    `json:"size,omitempty"` // the number of members of In, whatever the query
 }

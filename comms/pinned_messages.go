@@ -6,7 +6,7 @@ import (
 )
 
 // FactPinnedMessage is a key prefix, followed by a sequence number. The value is "yes" while that message is pinned.
-// The setting holds no text, so edits, deletion and retention apply as usual. Older servers reject it with CodeBadField.
+// The setting holds no text, so edits, deletion and retention apply as usual.
 const FactPinnedMessage = "pin."
 
 // PinnedMessage returns the sequence number in a FactPinnedMessage key, and 0 for any other key.

@@ -9,7 +9,7 @@ import (
 
 // FactProfile is a key prefix in a PersonalRoom, for what other users get in a UserStatus. "status" holds the end time
 // in Unix milliseconds or 0, a space and the text. "job" holds a job title. "zone" holds an IANA time zone, which
-// FactTimeZone overrides. Older servers reject these keys with CodeBadField.
+// FactTimeZone overrides.
 const FactProfile = profiletext.Prefix
 
 func checkProfileDetail(f Fact) error {

@@ -22,8 +22,6 @@ const (
 	FactPage   = "page"   // whether routers publish the room as a web page; see the Page constants
 	FactClosed = "closed" // "yes": the room cannot be joined, is unlisted, and its messages are deleted
 
-	// Older servers reject the following settings with CodeBadField, and do not enforce them.
-
 	FactTitle     = "title"     // shown instead of the room's name; at most MaxTitle bytes in any script
 	FactArchived  = "archived"  // "yes": the room can be read, but not even its owners can post or react
 	FactReactions = "reactions" // "yes": users whom FactGuests keeps from posting may still react
@@ -43,10 +41,10 @@ const (
 	FactUnread = "unread."
 	// FactJoined is a key prefix, followed by a public room's name. While the user is in the room, the value is
 	// "PLACE:SEQ": its position in the room list, and the sequence number after which its messages count as unread.
-	// After the user has left, it is "left". Older servers reject it with CodeBadField.
+	// After the user has left, it is "left".
 	FactJoined = "joined."
 	// FactNotify is a key prefix, followed by a room name. The value is the room's notification level: "all", "mentions"
-	// or "none", which also stops push notifications. Older servers reject it with CodeBadField.
+	// or "none", which also stops push notifications.
 	FactNotify = "notify."
 )
 
@@ -59,7 +57,7 @@ const (
 )
 
 // Values that a command can set for FactRole to lift one sanction. The user keeps the role and the other sanction, whereas
-// the value "" removes all three. They are never stored. Older servers reject them with CodeBadField.
+// the value "" removes all three. They are never stored.
 const (
 	LiftBan  = "unban"
 	LiftMute = "unmute"

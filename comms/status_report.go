@@ -66,7 +66,7 @@ type StatusReport struct {
 	Door       string         `json:"door,omitempty"`     // registration policy, in the format of accounts.Policy; "" means open
 	Hooks      string         `json:"hooks,omitempty"`    // routers only: base URL for webhooks, see AddHook; "" if unknown
 	Web        string         `json:"web,omitempty"`      // routers only: URL of the web client; "" if unknown
-	Activity   *Activity      `json:"activity,omitempty"` // load statistics, if the request asked for them; nil from older nodes
+	Activity   *Activity      `json:"activity,omitempty"` // load statistics, if the request asked for them
 
 	// NoAnonymousRead reports that this router serves the HTTP API, itself or through gateways, and requires a token for reading
 	// rooms through it.

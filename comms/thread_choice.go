@@ -7,7 +7,7 @@ import (
 )
 
 // FactFollow is a key prefix in a PersonalRoom, followed by "ROOM.ROOT"; see ThreadChoice. The value is "yes:AFTER" or
-// "no:AFTER". Older servers reject it with CodeBadField.
+// "no:AFTER".
 const FactFollow = "follow."
 
 // ThreadChoice is a user's explicit choice to follow a thread, or to stop following it.

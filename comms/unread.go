@@ -13,7 +13,7 @@ const (
 	ReasonEveryone = "everyone" // it is an @channel
 )
 
-// Keys in a PersonalRoom. Older servers reject them with CodeBadField.
+// Keys in a PersonalRoom.
 const (
 	// FactSeen holds the messages that were displayed although they are after their room's position in FactRead, such as
 	// the replies of a thread. Its value has the format of Marks.String.
@@ -96,5 +96,5 @@ type UnreadItem struct {
 	Time    int64  `json:"t"`
 	Text    string `json:"c"` // the beginning of the text
 
-	Thread uint64 `json:"thread,omitempty"` // like Root, but for every reply; 0 from older servers
+	Thread uint64 `json:"thread,omitempty"` // like Root, but for every reply
 }

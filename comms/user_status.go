@@ -33,8 +33,7 @@ const (
 	StatusOffline = "offline" // no client is connected, or the user hides, ignores the asker or has no account
 )
 
-// Keys in a PersonalRoom that affect UserStatus. Their value is "yes" or "". Older servers reject them with
-// CodeBadField.
+// Keys in a PersonalRoom that affect UserStatus. Their value is "yes" or "".
 const (
 	// FactAway reports that the sending client is idle. It requires SetFact.Live, is neither stored nor broadcast, and
 	// lasts until the client leaves or rejoins the room.

@@ -37,8 +37,7 @@ const (
 	formerWord = "former"
 )
 
-// String returns the secret in the format that ReadSecret parses. Older px versions can parse the result only if it has
-// neither Next nor Former.
+// String returns the secret in the format that ReadSecret parses.
 func (s Secret) String() string {
 	text := hex.EncodeToString(s.Present) + "\n"
 	if s.Next != nil {

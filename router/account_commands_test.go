@@ -107,10 +107,7 @@ func TestKeyLoginRequiresChannelBinding(t *testing.T) {
 	}
 }
 
-// TestUnregistrableNamesAreGuestsUntilAccountsAreEnabled covers clusters from the first release, whose users may have names that cannot
-// be registered. They log in as guests, even if the client asks to register. Once accounts are enabled, they are
-// rejected.
-func TestUnregistrableNamesAreGuestsUntilAccountsAreEnabled(t *testing.T) {
+func TestUnregistrableNamesAreRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := newPipeRouter()
 		defer stop()
@@ -126,14 +123,8 @@ func TestUnregistrableNamesAreGuestsUntilAccountsAreEnabled(t *testing.T) {
 		}
 		names := []string{comms.NoticeUser, "p-x", "people", strings.Repeat("a", comms.MaxUserName)}
 		for _, name := range names {
-			if w, ok := login(name).(comms.Welcome); !ok || w.User != name || w.Own || w.Names {
-				t.Errorf("%s gets %+v", name, w)
-			}
-		}
-		r.opts.Names.Enable()
-		for _, name := range names {
 			if e, _ := login(name).(comms.Error); e.Code != comms.CodeBadUser {
-				t.Errorf("later, %s gets %+v", name, e)
+				t.Errorf("%s gets %+v", name, e)
 			}
 		}
 	})

@@ -22,7 +22,6 @@ type fakeShard struct {
 	history        func(o *fakeShardConn, q comms.History) []comms.Record    // records of a page; nil: rooms do not exist until joined
 	first          uint64                                                    // oldest retained sequence number; 0: nothing has expired
 	search         func(o *fakeShardConn, c comms.SearchRoom) []comms.Record // search results
-	outdated       bool                                                      // act as an old version that rejects routers
 	ignoreHello    bool                                                      // never respond to hello
 	closeAfterJoin bool                                                      // close a connection after its first user joins
 	rejectJoins    bool                                                      // reject every user's join
@@ -75,10 +74,6 @@ func (w fakeShard) serve(ctx context.Context, nc net.Conn) {
 		}
 		switch command := command.(type) {
 		case comms.Hello:
-			if w.outdated {
-				o.send(comms.Error{Code: comms.CodeBadField, Message: "field \"as\" must be \"client\", \"member\" or \"operator\""}, comms.Goodbye{Reason: comms.CodeBadField})
-				return
-			}
 			if !w.ignoreHello {
 				o.send(comms.Welcome{Version: 1, Session: "s", User: command.User, Role: "shard", Name: "s1", Boot: "s1-boot"})
 			}

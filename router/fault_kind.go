@@ -1,29 +1,34 @@
 package router
 
-import "regexp"
+import (
+	"cmp"
+	"regexp"
+	"slices"
 
-// faultKinds maps fault descriptions to the kind label of px_fault. The first match wins. The router derives the kind
-// from the description, which never changes between versions, so faults of older shards get a kind too. Alert rules
-// match the kinds: add new ones, but never rename one.
+	"positivity-exchange/comms"
+)
+
+// faultKinds maps fault descriptions to the kind label of px_fault. The first match wins. Alert rules match the kinds:
+// add new ones, but never rename one.
 var faultKinds = []struct {
 	kind        string
 	description *regexp.Regexp
 }{
 	// Causes of storage failures. The alert rules select these by the prefix "store-".
-	{"store-read-only", faultPattern(`\d+ of the room files cannot be written|room files cannot be made in `)},
-	{"store-missing", faultPattern(`.*, which has its rooms, is missing$|\d+ of the room files are missing`)},
+	{"store-read-only", faultPattern(`\d+ of the room files cannot be written|px cannot create room files in `)},
+	{"store-missing", faultPattern(`the storage directory .* is missing$|\d+ of the room files are missing`)},
 	{"store-full", faultPattern(`the disk of .* is full|.*max_file_store`)},
 	{"store-sqlite", faultPattern(`SQLite does not work in `)},
-	{"store-away", faultPattern(`there is no connection to any of the NATS servers`)},
-	{"store-no-majority", faultPattern(`streams without a leader`)},
-	{"store-limit", faultPattern(`streams at their limit`)},
+	{"store-away", faultPattern(`px cannot connect to any NATS server`)},
+	{"store-no-majority", faultPattern(`too few replicas respond`)},
+	{"store-limit", faultPattern(`these streams have reached their size limit`)},
 
 	// Partition 233 holds the accounts, so the advice for a damaged partition does not apply to it.
-	{"names", faultPattern(`.*, since the names cannot be read|the rooms of partition 233 cannot be listed|partition 233 has unreadable`)},
+	{"names", faultPattern(`the accounts cannot be read|the rooms of partition 233 cannot be listed|partition 233 has unreadable`)},
 	{"damaged", faultPattern(`the rooms of partition \d+ cannot be listed|partition \d+ has unreadable`)},
-	{"failing", faultPattern(`the store has not answered|the shard is cut off|rooms cannot be|messages to the rooms of`)},
+	{"failing", faultPattern(`storage has not responded|the shard cannot write its heartbeats|rooms cannot be|messages to the rooms of`)},
 
-	{"replica", faultPattern(`NATS server .* does not answer`)},
+	{"replica", faultPattern(`NATS server .* does not (respond|answer)`)}, // 0.12.0 reports this during a rolling upgrade.
 	{"replica-damaged", faultPattern(`the replicas on machine \S+ (are damaged|have diverged)`)},
 	{"disk-slow", faultPattern(`the disk of machine \S+ is slow or hangs`)},
 	{"cpu-slow", faultPattern(`machine \S+ is short of CPU time`)},
@@ -49,4 +54,13 @@ func faultKind(description string) string {
 		}
 	}
 	return "other"
+}
+
+// effectKinds lists the kinds of faults that other faults can cause, from degraded storage to failing operations.
+var effectKinds = []string{"store-no-majority", "replica", "names", "damaged", "failing"}
+
+// sortCausesFirst orders faults so that each precedes those that it may have caused.
+func sortCausesFirst(faults []comms.Fault) {
+	stage := func(f comms.Fault) int { return slices.Index(effectKinds, faultKind(f.What)) }
+	slices.SortStableFunc(faults, func(a, b comms.Fault) int { return cmp.Compare(stage(a), stage(b)) })
 }

@@ -46,7 +46,7 @@ var metrics = []struct {
 	{"px_disk_free_bytes", "gauge", "Free bytes on the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
 	{"px_disk_size_bytes", "gauge", "Size in bytes of the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},
 	{"px_memory_bytes", "gauge", "Bytes of memory that the node's process uses.", false, func(m *comms.MemberStatus) any {
-		if m.Memory == 0 { // an older version, which does not report it
+		if m.Memory == 0 { // The node has not reported it.
 			return nil
 		}
 		return m.Memory

@@ -27,6 +27,7 @@ func (r *Router) faults() []comms.Fault {
 	for _, report := range r.shardStatus.retainReports(r.opts.Gossip.Members()) {
 		add(report.Members[0].Name, report.Faults)
 	}
+	sortCausesFirst(all)
 	return all
 }
 
@@ -72,7 +73,7 @@ func (r *Router) notReadyReason() string {
 	}
 	shards = slices.DeleteFunc(shards, func(m membership.Member) bool { return m.Cut || r.shardStatus.last(m.Boot).Cut })
 	if len(shards) == 0 {
-		return "all shards are cut off from the room log"
+		return "no shard can write to storage"
 	}
 	if !slices.ContainsFunc(shards, func(m membership.Member) bool { return !r.shardStatus.last(m.Boot).Stuck }) {
 		return "no room can be written to"

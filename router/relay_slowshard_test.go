@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -142,23 +141,4 @@ func TestClientDisconnectsBeforeShardResponds(t *testing.T) {
 			})
 		})
 	}
-}
-
-// TestOutdatedShardIsReported covers an older shard that rejects relayed clients. The client gets the reason immediately,
-// and the router logs it.
-func TestOutdatedShardIsReported(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r, stop := newPipeRouter()
-		defer stop()
-		var log strings.Builder
-		r.logger = slog.New(slog.NewTextHandler(&log, nil))
-		r.opts.Dial = fakeShard{outdated: true}.dial(r)
-		c := dialPipe(t, r)
-		defer c.nc.Close()
-		c.send(`{"_ct":"join_room","r":"go"}`)
-		c.expect(`"error"`, `"r":"go"`, "upgrade the shards first")
-		if said := log.String(); !strings.Contains(said, "upgrade the shards first") || !strings.Contains(said, "addr=s1") {
-			t.Errorf("the log says %q", said)
-		}
-	})
 }

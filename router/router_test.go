@@ -245,7 +245,7 @@ func TestHealthAndStatus(t *testing.T) {
 	readyz("with a shard that can store", http.StatusOK, "ready")
 	s2.Cut = true
 	r.gossip.set(s1, s2)
-	readyz("with none that can", http.StatusServiceUnavailable, "cut off from the room log")
+	readyz("with none that can", http.StatusServiceUnavailable, "no shard can write to storage")
 	var status comms.StatusReport
 	if _, body := get("/status"); json.Unmarshal([]byte(body), &status) != nil || status.Partitions != membership.Partitions || !status.Members[0].Cut {
 		t.Errorf("status: %s", body)

@@ -22,15 +22,11 @@ func (req request) changeAccount(c comms.ChangeName) {
 		req.reject(err, "")
 		return
 	}
-	if err = s.server.checkStorageVersion(s.ctx); err == nil {
-		err = s.server.notifier.CheckChange(c)
-	}
+	err = s.server.notifier.CheckChange(c)
 	if err == nil && c.Do == comms.PinPartition {
-		err = s.server.preparePin(s.ctx, requestedPin(c))
+		err = s.server.checkPin(requestedPin(c))
 	} else if err == nil && c.Do == comms.SetException {
-		err = s.server.prepareException(s.ctx, requestedException(c))
-	} else if err == nil && c.Do == comms.SetAutoRebalance && c.Value != "off" {
-		err = s.server.requireVersion(s.ctx, roomlog.Version4, "cannot turn on automatic rebalancing")
+		err = s.server.checkException(requestedException(c))
 	} else if err == nil && c.Do == comms.SetAccess {
 		err = s.server.prepareAccess(s.ctx, c)
 	} else if err == nil && c.Do == comms.RequireSignOn {

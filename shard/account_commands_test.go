@@ -1,14 +1,12 @@
 package shard
 
 import (
-	"context"
 	"crypto/ed25519"
 	"slices"
 	"testing"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
@@ -117,25 +115,6 @@ func TestRemovedDeviceIsDisconnected(t *testing.T) {
 	again.send(comms.Hello{Version: comms.Version, User: "ada", Ticket: ticketOf("ada", laptops)})
 	again.expectError(comms.CodeNameTaken)
 	desk.join("go", nil)
-}
-
-// versionlessLog fails every request for the storage version.
-type versionlessLog struct{ roomlog.Log }
-
-func (versionlessLog) Version(context.Context) (int, error) { return 0, roomlog.ErrRefused }
-
-// TestStorageVersionIsNotReadOnceAccountsAreEnabled guards a hot path: with NATS, reading the version is a network
-// round trip, and clients update their read position with every message.
-func TestStorageVersionIsNotReadOnceAccountsAreEnabled(t *testing.T) {
-	opts := optionsOn(t, versionlessLog{memlog.NewStore().Open()})
-	operator := loginOperator(t, run(t, opts).opts.Listener.Addr().String())
-	if code := operator.setFact("role.ada", comms.RoleMember); code != comms.CodeStorage {
-		t.Errorf("before accounts are enabled: got %q", code)
-	}
-	opts.Accounts.Enable()
-	if code := operator.setFact("role.ada", comms.RoleMember); code != "" {
-		t.Errorf("after that: %q", code)
-	}
 }
 
 // TestMembersAreNotifiedWhenGuestNameIsRegistered registers the name of a guest who has posted. Members who join

@@ -218,19 +218,6 @@ func TestDeletionWinsOverConcurrentEdit(t *testing.T) {
 	}
 }
 
-// TestFirstStorageVersionRejectsEdits protects rollback: the first release cannot read a store that contains edits.
-func TestFirstStorageVersionRejectsEdits(t *testing.T) {
-	log := memlog.NewStore().Open()
-	if err := log.SetVersion(t.Context(), roomlog.VersionFirst); err != nil {
-		t.Fatal(err)
-	}
-	ada := loginAccount(t, serveOn(t, log), "ada")
-	ada.join("go", nil)
-	if code := ada.change(comms.ChangeOf(ada.post("a1", "one"), "two")); code != comms.CodeNotAllowed {
-		t.Errorf("got %q", code)
-	}
-}
-
 // TestDeletedTextIsErasedFromDisk checks that erasure starts automatically once the partition is idle.
 func TestDeletedTextIsErasedFromDisk(t *testing.T) {
 	dir := t.TempDir()

@@ -14,12 +14,11 @@ import (
 	"positivity-exchange/shard/stored"
 )
 
-// prepareExternal checks a change that can lead to an external account, and upgrades the storage, because nodes of
-// earlier releases would give such an account full access.
+// prepareExternal checks a change that can lead to an external account, and upgrades the storage for it.
 func (s *Server) prepareExternal(ctx context.Context, c comms.ChangeName) error {
 	s.refreshAccounts(ctx)
 	record, err := s.opts.Accounts.Change(c, s.recordTime())
-	if err != nil || !accounts.RequiresVersion7(record) { // Such a change must not prevent a rollback.
+	if err != nil || !accounts.RequiresVersion7(record) {
 		return err
 	}
 	if c.Do == comms.InviteExternal {
@@ -42,7 +41,7 @@ func (s *Server) prepareExternal(ctx context.Context, c comms.ChangeName) error 
 			return err
 		}
 	}
-	return s.requireVersion(ctx, roomlog.Version7, "external accounts require upgraded nodes")
+	return s.requireVersion(ctx, roomlog.Version7)
 }
 
 // checkInvitedRoom rejects the use of an external invitation that no longer leads into its room.

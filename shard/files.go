@@ -34,8 +34,7 @@ var (
 	errTooManyFiles = &comms.Error{Code: comms.CodeBadRange, Message: "these messages have too many files for one deletion; delete fewer at a time"}
 )
 
-// sendFile stores a message that has a file, provided that its author has uploaded the file. A router has then upgraded
-// the storage to a version that earlier releases, which would drop the file field, cannot use.
+// sendFile stores a message that has a file, provided that its author has uploaded the file.
 func (a *actor) sendFile(c comms.SendMessage) {
 	fields := c.File.Fields()
 	if c.Answers != 0 {

@@ -28,10 +28,9 @@ type handover struct {
 	Away map[string]map[string]int64 `json:"away,omitempty"`
 	// UnknownUntil is the time until which users that are missing from Rooms and Away may also be present.
 	UnknownUntil int64 `json:"silent,omitempty"`
-	// Unerased is when the oldest unerased text was deleted. It is 0 if there is none, or the writer is an older version.
+	// Unerased is when the oldest unerased text was deleted. It is 0 if there is none.
 	Unerased int64 `json:"unerased,omitempty"`
-	// Tails holds each room's newest records. Its JSON key is not "ends", because shards of the first release read that
-	// key and expect records with text.
+	// Tails holds each room's newest records.
 	Tails map[string][]room.HandoverRecord `json:"tails,omitempty"`
 }
 

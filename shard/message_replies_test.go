@@ -9,77 +9,56 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestRepliesKeepTheirReference covers live events, history, edits and resends. In the first storage version, replies
-// are stored as ordinary messages.
+// TestRepliesKeepTheirReference covers live events, history, edits and resends.
 func TestRepliesKeepTheirReference(t *testing.T) {
-	for _, newer := range []bool{true, false} {
-		opts := optionsOn(t, memlog.NewStore().Open())
-		if opts.Accounts = disabledAccounts(); newer {
-			opts.Accounts.Enable()
+	ada := loginAccount(t, run(t, optionsOn(t, memlog.NewStore().Open())).opts.Listener.Addr().String(), "ada")
+	ada.join("go", nil)
+	ada.post("a1", "lunch?")
+	to := comms.Answer{User: "ada", Seq: 1}
+	answer := comms.SendMessage{Room: "go", ID: "a2", Content: to.Content("yes"), Answers: 1}
+	var got []string
+	note := func(r comms.Record) {
+		t.Helper()
+		if what, _, ok := r.Answer(); !ok || what != to {
+			t.Errorf("%q answers %+v", r.Content, what)
 		}
-		addr := run(t, opts).opts.Listener.Addr().String()
-		ada := login(t, addr, "ada")
-		if newer {
-			ada = loginAccount(t, addr, "ada")
+		got = append(got, r.Content)
+	}
+	ada.send(answer)
+	note(ada.message().Record())
+	answer.Again = true
+	ada.send(answer)
+	note(ada.message().Record())
+	for range 2 { // the second edit is a no-op
+		if code := ada.change(comms.ChangeOf(2, "no")); code != "" {
+			t.Error(code)
 		}
-		ada.join("go", nil)
-		ada.post("a1", "lunch?")
-		to := comms.Answer{User: "ada", Seq: 1}
-		answer := comms.SendMessage{Room: "go", ID: "a2", Content: to.Content("yes"), Answers: 1}
-		var got []string
-		note := func(r comms.Record) {
-			t.Helper()
-			if what, _, ok := r.Answer(); ok != newer || ok && what != to {
-				t.Errorf("newer data: %v; %q answers %+v", newer, r.Content, what)
-			}
-			got = append(got, r.Content)
+	}
+	ada.send(answer)
+	for m := ada.message(); ; m = ada.message() {
+		if m.ID == "a2" {
+			note(m.Record())
+			break
 		}
-		ada.send(answer)
-		note(ada.message().Record())
-		answer.Again = true
-		ada.send(answer)
-		note(ada.message().Record())
-		want := []string{"ada #1: yes", "ada #1: yes"}
-		if newer {
-			for range 2 { // the second edit is a no-op
-				if code := ada.change(comms.ChangeOf(2, "no")); code != "" {
-					t.Error(code)
-				}
-			}
-			ada.send(answer)
-			for m := ada.message(); ; m = ada.message() {
-				if m.ID == "a2" {
-					note(m.Record())
-					break
-				}
-			}
-			page := ada.history(comms.History{Room: "go", From: 2, Limit: 9})
-			if len(page.Records) != 2 {
-				t.Errorf("the page has %+v", page.Records)
-			}
-			note(page.Records[0])
-			want = append(want, "ada #1: no", "ada #1: no")
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
+	}
+	page := ada.history(comms.History{Room: "go", From: 2, Limit: 9})
+	if len(page.Records) != 2 {
+		t.Errorf("the page has %+v", page.Records)
+	}
+	note(page.Records[0])
+	if want := []string{"ada #1: yes", "ada #1: yes", "ada #1: no", "ada #1: no"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func TestReplyStaysInItsThread(t *testing.T) {
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Accounts = disabledAccounts()
-	opts.Accounts.Enable()
 	ada := loginAccount(t, run(t, opts).opts.Listener.Addr().String(), "ada")
 	ada.join("go", nil)
 	ada.post("a1", "lunch?")
-	reply := comms.SendMessage{Room: "go", ID: "a2", Content: "ada #1: yes", Answers: 1}
-	for _, inThread := range []bool{true, false} { // An older router drops the field from the retry.
-		reply.InThread, reply.Again = inThread, !inThread
-		ada.send(reply)
-		if m := ada.message(); m.Seq != 2 || !m.Fields.InThread() {
-			t.Errorf("got %+v, want message 2 in its thread", m)
-		}
+	ada.send(comms.SendMessage{Room: "go", ID: "a2", Content: "ada #1: yes", Answers: 1, InThread: true})
+	if m := ada.message(); m.Seq != 2 || !m.Fields.InThread() {
+		t.Errorf("got %+v, want message 2 in its thread", m)
 	}
 	reaction := comms.Reaction{Seq: 2, Emoji: "👍"}.Fact()
 	for _, change := range []comms.Fact{reaction, comms.ChangeOf(2, "no"), comms.DeletionOf(2)} {

@@ -33,7 +33,7 @@ func newRoom(p *partition, name string, head roomHead, tail []*room.Message, cli
 	if time.Now().Before(p.disconnected.unknownUntil) {
 		past.UnknownUntil = p.disconnected.unknownUntil
 	}
-	r := room.Open(name, past, p.server.roomLimits())
+	r := room.Open(name, past, p.server.opts.Limits)
 	if comms.IsPersonal(name) {
 		r.SetPushEnabled(p.server.notifier.HasTargets(comms.RoomPeople(name)[0]))
 	}
@@ -114,7 +114,7 @@ func (s *Server) markRegisteredUsers(e comms.Event) comms.Event {
 
 // retentionPeriod returns the room's retention period, or 0 if it keeps messages forever.
 func (r *openRoom) retentionPeriod() time.Duration {
-	return r.Facts().Retention(r.partition.server.roomLimits())
+	return r.Facts().Retention(r.partition.server.opts.Limits)
 }
 
 // discardDeletedText handles the deletion of text in the room: it clears the event buffer, so that the text is never
@@ -129,14 +129,4 @@ func (r *openRoom) discardDeletedText(now time.Time, count int) {
 	if e := &r.partition.erase; e.since.IsZero() || now.Before(e.since) {
 		e.since = now
 	}
-}
-
-// roomLimits returns the limits for all rooms. While storage is still in the format of the first release, only the
-// limits that an operator set explicitly apply. The defaults would stop listing users by name in large rooms, and
-// that release's clients expect the name of every user who joins.
-func (s *Server) roomLimits() room.Limits {
-	if s.opts.Accounts.Enabled() {
-		return s.opts.Limits
-	}
-	return s.opts.ExplicitLimits
 }

@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,7 +10,6 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/balance"
 	"positivity-exchange/shard/room"
-	"positivity-exchange/shard/roomlog"
 )
 
 // requestedPin returns the pin that a comms.PinPartition command asks for. Its Shard is empty to remove the pin.
@@ -32,16 +30,15 @@ func describePin(pin comms.PartitionPin) string {
 	return fmt.Sprintf("pinned partition %d (%s) to shard %s", pin.Partition, name, pin.Shard)
 }
 
-// preparePin checks that a pin can take effect, and upgrades the storage for it. A node of an earlier release would
-// ignore the pin, and disagree with the others about the partition's owner.
-func (s *Server) preparePin(ctx context.Context, pin comms.PartitionPin) error {
+// checkPin checks that a pin can take effect.
+func (s *Server) checkPin(pin comms.PartitionPin) error {
 	if pin.Shard == "" {
 		return nil
 	}
 	if !slices.ContainsFunc(s.opts.Gossip.Table().Shards(), func(m membership.Member) bool { return m.Name == pin.Shard }) {
 		return &comms.Error{Code: comms.CodeNoSuchMember, Message: fmt.Sprintf("no active shard is named %q; px status lists them", pin.Shard)}
 	}
-	return s.requireVersion(ctx, roomlog.Version4, "cannot pin the partition")
+	return nil
 }
 
 // requestedException returns the exception that a comms.SetException command asks for. Its Shard is empty to drop the
@@ -63,13 +60,13 @@ func describeException(pin comms.PartitionPin) string {
 	return fmt.Sprintf("moved partition %d to shard %s to balance the load", pin.Partition, pin.Shard)
 }
 
-// prepareException is preparePin for an exception.
-func (s *Server) prepareException(ctx context.Context, pin comms.PartitionPin) error {
+// checkException is checkPin for an exception.
+func (s *Server) checkException(pin comms.PartitionPin) error {
 	if pin.Partition < 0 {
 		why := fmt.Sprintf("an exception requires a partition from 0 to %d", membership.Partitions-1)
 		return &comms.Error{Code: comms.CodeBadField, Message: why}
 	}
-	return s.preparePin(ctx, pin)
+	return s.checkPin(pin)
 }
 
 // decideException returns the record to store for a comms.SetException. Its key is "" if nothing would change. Call it

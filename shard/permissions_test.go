@@ -156,22 +156,3 @@ func TestBanRemovesUserFromRoom(t *testing.T) {
 	}
 	eve.join("go", nil)
 }
-
-// TestFactsRequireUpgradedStorage protects shards of the first release, which may share the store and cannot read
-// facts.
-func TestFactsRequireUpgradedStorage(t *testing.T) {
-	log := memlog.NewStore().Open()
-	if err := log.SetVersion(t.Context(), roomlog.VersionFirst); err != nil {
-		t.Fatal(err)
-	}
-	operator := loginOperator(t, serveOn(t, log))
-	if code := operator.setFact("role.eve", comms.RoleBanned); code != comms.CodeNotAllowed {
-		t.Errorf("got %q", code)
-	}
-	if err := log.SetVersion(t.Context(), roomlog.VersionFacts); err != nil {
-		t.Fatal(err)
-	}
-	if code := operator.setFact("role.eve", comms.RoleBanned); code != "" {
-		t.Errorf("got %q", code)
-	}
-}

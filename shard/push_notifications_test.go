@@ -26,7 +26,6 @@ type pushRig struct {
 	notifications chan string     // bodies that the mock has accepted
 	calls         chan comms.Call // notification requests that the shard has queued
 	limited       atomic.Bool     // the mock answers 429
-	dropsSeq      atomic.Bool     // requests lack a sequence, as from an older shard
 }
 
 func newPushRig(t *testing.T, changes ...func(*Options)) *pushRig {
@@ -47,9 +46,6 @@ func newPushRig(t *testing.T, changes ...func(*Options)) *pushRig {
 	opts := optionsOn(t, memlog.NewStore().Open())
 	rig.addr, opts.Push, opts.PushDelay = opts.Listener.Addr().String(), push.NewPoster(hosts), time.Hour
 	opts.SendPush = func(ctx context.Context, call comms.Call) error {
-		if rig.dropsSeq.Load() {
-			call.Seq = 0
-		}
 		defer func() { rig.calls <- call }()
 		return pool.RequestPush(ctx, func() string { return rig.addr }, call)
 	}
@@ -109,21 +105,20 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 		account comms.ChangeName
 		want    string
 	}{
-		"unchanged":            {room: "go", want: "ada in #go: bob: secret"},
-		"deleted":              {room: direct, by: "ada", key: "m."},
-		"deleted by operator":  {room: "go", key: "m."},
-		"edited":               {room: direct, by: "ada", key: "m.", value: "oops", want: "ada: oops"},
-		"mention edited out":   {room: "go", by: "ada", key: "m.", value: "oops"},
-		"recipient banned":     {room: "go", key: "role.bob", value: comms.RoleBanned},
-		"recipient muted":      {room: "go", key: "role.bob", value: comms.RoleMuted, want: "ada in #go: bob: secret"},
-		"recipient removed":    {room: privateRoom, by: "ada", key: "role.bob"},
-		"room closed":          {room: privateRoom, by: "ada", key: comms.FactClosed, value: "yes"},
-		"author ignored":       {room: direct, by: "bob", key: comms.FactIgnored + "ada", value: "yes"},
-		"level none":           {room: direct, by: "bob", key: comms.FactNotify + direct, value: "none"},
-		"author blocked":       {room: direct, account: comms.ChangeName{User: "ada", Do: comms.BlockName}},
-		"author blocked, 1 h":  {room: "go", account: comms.ChangeName{User: "ada", Do: comms.BlockName, Value: "1h"}},
-		"author deleted":       {room: direct, account: comms.ChangeName{User: "ada", Do: comms.DeleteName}},
-		"unverifiable message": {room: direct, want: "ada sent you a direct message"},
+		"unchanged":           {room: "go", want: "ada in #go: bob: secret"},
+		"deleted":             {room: direct, by: "ada", key: "m."},
+		"deleted by operator": {room: "go", key: "m."},
+		"edited":              {room: direct, by: "ada", key: "m.", value: "oops", want: "ada: oops"},
+		"mention edited out":  {room: "go", by: "ada", key: "m.", value: "oops"},
+		"recipient banned":    {room: "go", key: "role.bob", value: comms.RoleBanned},
+		"recipient muted":     {room: "go", key: "role.bob", value: comms.RoleMuted, want: "ada in #go: bob: secret"},
+		"recipient removed":   {room: privateRoom, by: "ada", key: "role.bob"},
+		"room closed":         {room: privateRoom, by: "ada", key: comms.FactClosed, value: "yes"},
+		"author ignored":      {room: direct, by: "bob", key: comms.FactIgnored + "ada", value: "yes"},
+		"level none":          {room: direct, by: "bob", key: comms.FactNotify + direct, value: "none"},
+		"author blocked":      {room: direct, account: comms.ChangeName{User: "ada", Do: comms.BlockName}},
+		"author blocked, 1 h": {room: "go", account: comms.ChangeName{User: "ada", Do: comms.BlockName, Value: "1h"}},
+		"author deleted":      {room: direct, account: comms.ChangeName{User: "ada", Do: comms.DeleteName}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -132,9 +127,7 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 			rig.must(ada, comms.CreateRoom{Room: privateRoom})
 			rig.must(ada, comms.SetFact{Room: privateRoom, Key: "role.bob", Value: comms.RoleMember})
 			loginAccount(t, rig.addr, "bob").join(c.room, nil)
-			rig.dropsSeq.Store(name == "unverifiable message")
 			seq := rig.send("ada", c.room, "bob: secret")
-			rig.dropsSeq.Store(false)
 
 			who, change := loginOperator(t, rig.addr), comms.SetFact{Room: c.room, Key: c.key, Value: c.value}
 			if c.by != "" {

@@ -90,7 +90,7 @@ func (s *Server) retentionPeriod(info roomlog.RoomInfo) time.Duration {
 	if facts.Closed() { // A closed room's text is already deleted.
 		return 0
 	}
-	return facts.Retention(s.roomLimits())
+	return facts.Retention(s.opts.Limits)
 }
 
 // hasRetention reports whether any room of a partition has a retention period, or is due to be trimmed.
@@ -210,7 +210,7 @@ func (p *partition) cutRoom(ctx context.Context, epoch uint64, r *openRoom, firs
 func (p *partition) removeRecordsBefore(ctx context.Context, epoch uint64, room string, first uint64, note []roomlog.Record) error {
 	log := p.server.opts.Log
 	defer p.index.DropBefore(room, first)
-	isNoted := len(note) == 0 || roomlog.AllowCuts(ctx, log, room) == nil && log.Append(ctx, p.id, epoch, note) == nil
+	isNoted := len(note) == 0 || log.Append(ctx, p.id, epoch, note) == nil
 	if err := log.Cut(ctx, p.id, epoch, room, first); err != nil || isNoted {
 		return err
 	}

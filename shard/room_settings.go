@@ -17,10 +17,6 @@ import (
 func (req request) setFact(c comms.SetFact) {
 	s, a := req.session, req.actor
 	req.retryAsOperator = req.operatorRetry(c)
-	if err := s.server.checkStorageVersion(s.ctx); err != nil {
-		req.reject(err, c.Room)
-		return
-	}
 	if a.Webhook && !strings.HasPrefix(c.Key, comms.FactMessage) {
 		req.reject(room.NotAllowed("webhooks cannot change room settings"), c.Room)
 		return
@@ -105,7 +101,7 @@ func (req request) listFacts(c comms.ListFacts) {
 	}
 	defer p.mu.Unlock()
 	s := req.session.server
-	facts := r.Facts().SortedList(s.roomLimits())
+	facts := r.Facts().SortedList(s.opts.Limits)
 	if _, confined := a.BotOwner(); confined && comms.IsPersonal(c.Room) {
 		facts = slices.DeleteFunc(facts, mayNamePrivateRoom)
 	}

@@ -213,8 +213,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 		fields = fields.WithEveryone()
 	}
 	fields = withThreadField(fields, c, a.isDirectRoom)
-	canStoreFields := a.session.server.opts.Accounts.Enabled() // Accounts imply the newer storage format.
-	if fields != "" && canStoreFields {
+	if fields != "" {
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, fields)
 	}
 	refusal, err := a.checkReplyTarget(c)

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// prepareAccess upgrades the storage if nodes of earlier releases would ignore the new setting.
+// prepareAccess upgrades the storage to the version that the new setting requires.
 func (s *Server) prepareAccess(ctx context.Context, c comms.ChangeName) error {
 	words := strings.Fields(c.Value)
 	version := roomlog.Version5
@@ -27,29 +27,25 @@ func (s *Server) prepareAccess(ctx context.Context, c comms.ChangeName) error {
 // requirePrivateVersion upgrades the storage to want, which is at least roomlog.Version5. Such a version is private by
 // default, so a public server first stores that it is public, unless it is about to become private.
 func (s *Server) requirePrivateVersion(ctx context.Context, want int, user string, becomesPrivate bool) error {
-	const failure = "cannot change the setting"
 	version, err := s.opts.Log.Version(ctx)
 	if err != nil {
 		return storageError(err, "")
 	}
 	if version < roomlog.Version5 && !becomesPrivate {
-		if err := roomlog.CheckNodeVersions(ctx, s.opts.Log, want); err != nil {
-			return room.NotAllowed(failure + ": " + err.Error())
-		}
 		stay := comms.ChangeName{User: user, Do: comms.SetAccess, Value: accounts.AccessPublic}
 		if err := s.opts.ChangeAccount(ctx, stay); err != nil {
 			return err
 		}
 	}
-	return s.requireVersion(ctx, want, failure)
+	return s.requireVersion(ctx, want)
 }
 
-// requireVersion calls roomlog.RequireVersion. Its errors can be sent to the client, and a refusal begins with failure.
-func (s *Server) requireVersion(ctx context.Context, version int, failure string) error {
-	switch err := roomlog.RequireVersion(ctx, s.opts.Log, version); {
-	case errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer):
-		return room.NotAllowed(failure + ": " + strings.TrimPrefix(err.Error(), roomlog.ErrRefused.Error()+": "))
-	case err != nil:
+// requireVersion calls roomlog.RequireVersion. Its errors can be sent to the client.
+func (s *Server) requireVersion(ctx context.Context, version int) error {
+	err := roomlog.RequireVersion(ctx, s.opts.Log, version)
+	if _, isTooOld := errors.AsType[roomlog.TooOldError](err); isTooOld {
+		return room.NotAllowed(err.Error())
+	} else if err != nil {
 		return storageError(err, "")
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// prepareRequirement upgrades the storage before sign-on is required, because nodes of earlier releases would ignore that.
+// prepareRequirement upgrades the storage before sign-on is required.
 func (s *Server) prepareRequirement(ctx context.Context, c comms.ChangeName) error {
 	required, err := accounts.ParseRequirement(c.Value)
 	if err != nil || !required.IsOn() {

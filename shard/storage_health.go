@@ -71,7 +71,7 @@ func (s *Server) inspectStore(ctx context.Context) roomlog.Health {
 	slow := time.AfterFunc(storeSlow, func() {
 		defer close(reported)
 		s.opts.Health.Set(probeSlow, comms.Fault{
-			What: fmt.Sprintf("the store has not answered for %s", storeSlow), Remedy: "check the disk, or the network to the NATS servers", Since: time.Now().Add(-storeSlow).UnixMilli(),
+			What: fmt.Sprintf("storage has not responded for %s", storeSlow), Remedy: "check the disk, or the network to the NATS servers", Since: time.Now().Add(-storeSlow).UnixMilli(),
 		})
 	})
 	found := log.Inspect(ctx)
@@ -91,12 +91,12 @@ func (s *Server) operationFaults(healthySince time.Time) (faults []comms.Fault) 
 		}
 	}
 	const waits = "fix the storage; px then recovers automatically"
-	add("the shard is cut off from the room log", s.opts.Monitor.Outage(), waits)
+	add("the shard cannot write its heartbeats", s.opts.Monitor.Outage(), waits)
 	add("rooms cannot be opened", s.manager.Outage(), waits)
 	add("rooms cannot be read", s.outages.opening, waits)
 	for _, p := range s.open.allPartitions() {
 		if len(faults) < maxFailingListed {
-			add(fmt.Sprintf("messages to the rooms of partition %d are refused", p.id), p.appends.rejections, waits)
+			add(fmt.Sprintf("messages to the rooms of partition %d cannot be stored", p.id), p.appends.rejections, waits)
 		}
 	}
 	return faults

@@ -76,9 +76,6 @@ func (p *partition) trimIfDue(ctx context.Context, epoch uint64, info roomlog.Ro
 	if err != nil || first < s.trimBatchEnd(info) {
 		return err
 	}
-	if err := roomlog.AllowCuts(ctx, s.opts.Log, info.Name); err != nil {
-		return err
-	}
 	if isSafe, err := p.movePicture(ctx, info.Name, first); err != nil || !isSafe {
 		return err
 	}

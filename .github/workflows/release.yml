@@ -32,8 +32,8 @@ jobs:
           cache: false
       - name: Check that the tag names this release
         run: |
-          grep -Fx "const Release = \"${GITHUB_REF_NAME#v}\"" cmd/internal/app/version.go || {
-            echo "the tag $GITHUB_REF_NAME differs from Release in cmd/internal/app/version.go" >&2
+          grep -Fx "const Release = \"${GITHUB_REF_NAME#v}\"" comms/limits.go || {
+            echo "the tag $GITHUB_REF_NAME differs from Release in comms/limits.go" >&2
             exit 1
           }
       - name: Build

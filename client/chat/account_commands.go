@@ -93,9 +93,6 @@ func (c *commands) Claim() {
 		c.Fail(noConnection)
 	case c.session.Own():
 		c.Say("%s is already registered to you", c.st.User)
-	case !c.session.HasNames():
-		c.Fail("accounts are not enabled on this cluster; %s",
-			c.st.Advice("an operator can run px user enable-accounts", "ask an operator"))
 	case c.st.Connect.Name.Empty():
 		c.Fail("you have no username to register; %s to choose a username", c.st.Advice("use /connect", "sign out"))
 	default:

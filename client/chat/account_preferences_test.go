@@ -14,7 +14,7 @@ func TestStarOnARoomInASection(t *testing.T) {
 		"/star off": {"has no star", "Work"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			a, _ := startWithAccount(t, false)
+			a, _ := startWithAccount(t)
 			key := comms.FactStar + a.st.Active
 			a.st = a.st.WithFact(comms.Fact{Key: key, Value: "Work"})
 			if got := a.outputOf(line); !strings.Contains(got, want.prints) {

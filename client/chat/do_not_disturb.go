@@ -91,12 +91,9 @@ func (c *commands) Pause(args string) bool {
 		return c.refuse("usage: /dnd 30m, 7d, 3pm, tomorrow or off; /set quiet 22:00-07:00 sets daily hours")
 	}
 	return c.storePreference(fact, func(where storedIn) {
-		c.Say("%s%s", c.describeSilence(), where.caveat(stillPushes))
+		c.Say("%s%s", c.describeSilence(), where.caveat())
 	})
 }
-
-// stillPushes is what a user loses if do not disturb is not stored in the account.
-const stillPushes = "does not silence push notifications or other devices"
 
 // setQuietHours runs "/set quiet VALUE" for a user with an account.
 func (c *commands) setQuietHours(value string) bool {
@@ -123,7 +120,7 @@ func (c *commands) setQuietHours(value string) bool {
 			c.showError(err)
 			return
 		}
-		c.Say("%s%s", notice, where.caveat(stillPushes))
+		c.Say("%s%s", notice, where.caveat())
 	})
 }
 

@@ -12,17 +12,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// startWithAccount starts a client at 14:02 in the account's time zone. An old server rejects all preferences.
-func startWithAccount(t *testing.T, isOld bool) (*frontEnd, *chattest.Server) {
+// startWithAccount starts a client at 14:02 in the account's time zone.
+func startWithAccount(t *testing.T) (*frontEnd, *chattest.Server) {
 	f, _ := serveDirectory(t)
 	f.Known = []comms.Fact{{Key: comms.FactTimeZone, Value: "Asia/Tokyo"}}
-	directory := f.Override
-	f.Override = func(c comms.Command) comms.Event {
-		if set, is := c.(comms.SetFact); is && isOld {
-			return comms.Error{Code: comms.CodeBadField, Message: "not a room setting", Room: set.Room, Tag: set.Tag}
-		}
-		return directory(c)
-	}
 	a := startOnDevice(t, f, t.TempDir())
 	a.until(t, "the account's settings", func() bool { return a.st.Personal.Known })
 	a.settle()
@@ -45,7 +38,7 @@ func storedValue(f *chattest.Server, key string) (value string) {
 
 func TestDoNotDisturbCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, f := startWithAccount(t, false)
+		a, f := startWithAccount(t)
 		for _, step := range []struct {
 			line, prints, quiet string
 			silenced            bool
@@ -80,31 +73,16 @@ func TestDoNotDisturbCommands(t *testing.T) {
 	})
 }
 
-func TestPreferencesOnAnOlderServer(t *testing.T) {
-	for line, silences := range map[string]bool{"/dnd 1h": true, "/set quiet 14:00-15:00": true, "/star": false, "/set order name": false} {
-		synctest.Test(t, func(t *testing.T) {
-			a, _ := startWithAccount(t, true)
-			if got := a.outputOf(line); !strings.Contains(got, "the server runs an older version of px") {
-				t.Errorf("%s printed %q", line, got)
-			}
-			if got := a.IsSilenced(); got != silences {
-				t.Errorf("after %s, silenced is %t", line, got)
-			}
-		})
-	}
-}
-
 func TestSavedQuietHoursMoveIntoTheAccount(t *testing.T) {
 	for name, c := range map[string]struct {
-		isRemote, isOld    bool
+		isRemote           bool
 		stored, configured string
 	}{
 		"a browser":            {isRemote: true, stored: "22:00-07:00 Asia/Tokyo"},
-		"an older server":      {isRemote: true, isOld: true, configured: "22:00-07:00"},
 		"a configuration file": {configured: "22:00-07:00"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			a, f := startWithAccount(t, c.isOld)
+			a, f := startWithAccount(t)
 			a.config, _ = profile.ParseConfig(`quiet = "22:00-07:00"`)
 			a.opts.Remote = c.isRemote
 			a.shareQuietHours()

@@ -14,34 +14,24 @@ import (
 
 func TestTextIsKeptIfItsGroupCannotBeStarted(t *testing.T) {
 	const line = "/dm bob,cy lunch at one?"
-	for name, c := range map[string]struct {
-		outage bool // otherwise the server creates an ordinary private room, as an older one does
-		reason string
-	}{
-		"timeout":      {true, "timed out"},
-		"older server": {false, "older version"},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			f, a, _ := newAccountFrontEnd(t)
-			a.settle()
-			a.effects.MinTimeout = 0
-			if c.outage {
-				f.Kill() // the controller has not seen the connection fail, so it starts the request
-			}
-			a.typed(line + "\nor two?\nnext")
-			d := a.st.Pending.Destination()
-			for d.Failure == "" {
-				(<-a.effects.Results)()
-			}
-			if !strings.Contains(d.Failure, c.reason) || a.st.Draft().String() != "next" {
-				t.Errorf("%s: failed with %q, and the input holds %q", name, d.Failure, a.st.Draft().String())
-			}
-			want := []pending.NotSent{{For: "bob,cy", Line: line}, {For: "bob,cy", Line: "or two?"}, {For: "bob,cy", Line: "next"}}
-			if got := a.st.Save().NotSent; !slices.Equal(got, want) {
-				t.Errorf("%s: saved %q as not sent, want %q", name, got, want)
-			}
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		f, a, _ := newAccountFrontEnd(t)
+		a.settle()
+		a.effects.MinTimeout = 0
+		f.Kill() // the controller has not seen the connection fail, so it starts the request
+		a.typed(line + "\nor two?\nnext")
+		d := a.st.Pending.Destination()
+		for d.Failure == "" {
+			(<-a.effects.Results)()
+		}
+		if !strings.Contains(d.Failure, "timed out") || a.st.Draft().String() != "next" {
+			t.Errorf("failed with %q, and the input holds %q", d.Failure, a.st.Draft().String())
+		}
+		want := []pending.NotSent{{For: "bob,cy", Line: line}, {For: "bob,cy", Line: "or two?"}, {For: "bob,cy", Line: "next"}}
+		if got := a.st.Save().NotSent; !slices.Equal(got, want) {
+			t.Errorf("saved %q as not sent, want %q", got, want)
+		}
+	})
 }
 
 func TestRemovedGroupMemberIsNeitherUnreadNorAnAlert(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 func TestOldConversationsAreFoundOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, f := startWithAccount(t, false)
+		a, f := startWithAccount(t)
 		a.st.Now = a.opts.Now()
 		requests, others := 0, f.Override
 		f.Override = func(c comms.Command) comms.Event {

@@ -25,7 +25,7 @@ func Follow(f *follow.Follower, st *state.State, e client.Event) follow.Steps {
 func ReportIdle(f *follow.Follower, idle time.Duration, effects *Effects, s *client.Session) {
 	if away, isDue := f.BeginIdleReport(idle); isDue {
 		effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
-			_ = s.SetAway(ctx, away) // The session retries by itself. Older servers reject the report, and show no status.
+			_ = s.SetAway(ctx, away) // The session retries by itself.
 			return f.EndIdleReport
 		})
 	}

@@ -109,7 +109,7 @@ func TestReportAndPurgeConfirmWithANotice(t *testing.T) {
 
 func TestDeletingADeletedRoomSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, f := startWithAccount(t, false)
+		a, f := startWithAccount(t)
 		directory := f.Override
 		f.Override = func(c comms.Command) comms.Event {
 			if set, is := c.(comms.SetFact); is && set.Key == comms.FactClosed {

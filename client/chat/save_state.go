@@ -175,7 +175,7 @@ func (d *persistence) stateToSave() state.Saved {
 	saved := d.reads.confirmedState().Save()
 	saved.Outbox = slices.DeleteFunc(saved.Outbox, func(m state.SavedMessage) bool { return d.deviceOutbox.has(m.ID) })
 	if d.opts.Remote {
-		saved.Settings = d.configToSave()
+		saved.Settings = d.config.Text()
 		saved = d.st.ForCluster(saved, d.lastSaved.Active)
 	}
 	return saved

@@ -9,7 +9,6 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/faulttext"
 )
 
 const (
@@ -74,7 +73,7 @@ func serverProblems(report comms.StatusReport, now time.Time) (problems []string
 	if report.IsFileSpaceLow() {
 		problems = append(problems, "uploaded files use over 90% of their quota")
 	}
-	for _, f := range faulttext.Plain(report.Faults) {
+	for _, f := range report.Faults {
 		text := textio.OneLine(f.What)
 		if now.Sub(time.UnixMilli(f.Since)) >= problemMinAge && !slices.Contains(problems, text) {
 			problems = append(problems, text)

@@ -2,6 +2,7 @@ package chat
 
 import (
 	"context"
+	"regexp"
 	"strings"
 	"time"
 
@@ -15,11 +16,7 @@ import (
 // and for each setting of a remote user's configuration (comms.FactPreference), and a client stores only the key that
 // the user has changed.
 //
-// Gateways up to 0.9.0 read settings only from the saved state, which therefore keeps a copy. Comments in the copy
-// give the account's values at that time, which reveals the settings that such a gateway has changed since.
-
-// accountComment starts a comment that has a setting's name and its value in the account.
-const accountComment = "#account "
+// The saved state has the whole configuration as well. It supplies the settings that the account lacks.
 
 // settingRetry is the pause before a setting is stored again after a timeout.
 const settingRetry = 5 * time.Second
@@ -72,20 +69,11 @@ func (c *Controller) storeSettings() {
 	})
 }
 
-// sharePreference stores a preference in the account, and its copy in the saved state.
-func (c *Controller) sharePreference(key, value string) {
-	c.queueSetting(key, value)
-	if v := c.persist.remote; v != nil && v.loadErr == nil {
-		v.markChanged()
-		c.persist.savedText = "" // force a save
-	}
-}
-
 // shareConfigured shares a setting of a remote user's configuration. Quiet hours have their own key.
 func (c *Controller) shareConfigured(name string) {
 	for _, s := range c.config.Settings() {
 		if s.Name == name && name != comms.FactQuiet && c.opts.Remote {
-			c.sharePreference(comms.FactPreference+name, s.Value)
+			c.queueSetting(comms.FactPreference+name, s.Value)
 		}
 	}
 }
@@ -94,7 +82,7 @@ func (c *Controller) shareConfigured(name string) {
 func (c *Controller) shareRoomOrder() {
 	if c.st.Moves > 0 {
 		c.st.Moves = 0
-		c.sharePreference(state.FactRoomOrder, c.st.Order())
+		c.queueSetting(state.FactRoomOrder, c.st.Order())
 	}
 }
 
@@ -122,60 +110,22 @@ func (c *Controller) syncPreferences() {
 	c.storeSettings()
 }
 
-// configToSave returns the copy of the configuration for the saved state.
-func (c *core) configToSave() string {
-	text := c.config.Text()
-	if text == "" {
-		return ""
-	}
-	var comments []string
-	for _, fact := range c.st.Personal.Facts() {
-		if name, is := strings.CutPrefix(fact.Key, comms.FactPreference); is && fact.Key != state.FactRoomOrder {
-			comments = append(comments, accountComment+name+" "+fact.Value+"\n")
-		}
-	}
-	return strings.Join(comments, "") + text
-}
+// accountComment matches a line that releases up to 0.12.0 added to the saved configuration.
+var accountComment = regexp.MustCompile(`(?m)^#account .*\n`)
 
-// parseSavedConfig reverses configToSave. accountValues has the values of its comments by name.
-func parseSavedConfig(saved string) (config profile.Config, accountValues map[string]string, err error) {
-	accountValues = map[string]string{}
-	var text strings.Builder
-	for line := range strings.Lines(saved) {
-		if setting, isComment := strings.CutPrefix(strings.TrimSpace(line), accountComment); isComment {
-			name, value, _ := strings.Cut(setting, " ")
-			accountValues[name] = value
-		} else {
-			text.WriteString(line)
-		}
-	}
-	config, err = profile.ParseConfig(text.String())
-	return config, accountValues, err
-}
-
-// restoreConfig merges a result of configToSave with the account's preferences.
+// restoreConfig merges the configuration of the saved state with the account's preferences, which take precedence.
 func (c *Controller) restoreConfig(saved string) {
-	config, _, err := parseSavedConfig(saved)
+	config, err := profile.ParseConfig(accountComment.ReplaceAllString(saved, ""))
 	c.applyConfig(config)
 	if err != nil {
 		c.Fail("%v", err)
 	}
-	c.adoptSettings(saved)
-	c.syncPreferences()
-}
-
-// adoptSettings copies into the account the settings that an older gateway has changed in the saved state, unless the
-// account's value has changed too.
-func (c *Controller) adoptSettings(saved string) {
-	config, formerValues, err := parseSavedConfig(saved)
-	if err != nil || saved == "" {
-		return
-	}
 	for _, s := range config.Settings() {
 		key := comms.FactPreference + s.Name
-		isChanged := config.Sets(s.Name) && s.Value != formerValues[s.Name] && s.Name != comms.FactQuiet
-		if isChanged && c.st.Personal.Value(key) == formerValues[s.Name] && c.unsentSettings()[key] == "" {
+		isMissing := c.st.Personal.Value(key) == "" && c.unsentSettings()[key] == ""
+		if err == nil && isMissing && config.Sets(s.Name) && s.Name != comms.FactQuiet {
 			c.queueSetting(key, s.Value)
 		}
 	}
+	c.syncPreferences()
 }

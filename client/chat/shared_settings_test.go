@@ -11,12 +11,11 @@ import (
 func TestSavedSettingsMergeWithTheAccount(t *testing.T) {
 	const key, dark, wasLight = comms.FactPreference + "theme", `theme = "dark"`, "#account theme \"light\"\n"
 	for name, c := range map[string]struct{ saved, account, want, wantStored string }{
-		"from before the upgrade":       {dark, "", "dark", `"dark"`},
-		"outdated, from an old gateway": {dark, `"light"`, "light", ""},
-		"changed on an old gateway":     {wasLight + dark, `"light"`, "dark", `"dark"`},
-		"also changed in the account":   {wasLight + dark, `"mono"`, "mono", ""},
-		"dropped by an old gateway":     {"", `"mono"`, "mono", ""},
-		"a value from a later version":  {dark, `"sepia"`, "dark", ""},
+		"from before the upgrade":      {dark, "", "dark", `"dark"`},
+		"outdated":                     {dark, `"light"`, "light", ""},
+		"saved by 0.12.0":              {wasLight + dark, `"mono"`, "mono", ""},
+		"only in the account":          {"", `"mono"`, "mono", ""},
+		"a value from a later version": {dark, `"sepia"`, "dark", ""},
 	} {
 		a := newFrontEnd(t, state.State{}.WithFact(comms.Fact{Key: key, Value: c.account}))
 		a.opts.Remote = true

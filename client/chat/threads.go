@@ -1,7 +1,6 @@
 package chat
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -55,7 +54,7 @@ func (t *threadLoader) loadCounts() {
 		list, err := session.Threads(ctx, q)
 		return func() {
 			pause := holeRetryDelay
-			if err != nil { // Servers before 0.6.0 reject the request. The counts then show that they are incomplete.
+			if err != nil { // The counts show that they are incomplete.
 				pause = refusedRetryDelay
 			} else if r := t.st.Room(q.Room); r != nil && r.Joined {
 				*t.st = t.st.WithThreads(q, list)
@@ -142,8 +141,7 @@ func (q threadRequest) fetch(ctx context.Context, s *client.Session, last uint64
 	if err != nil {
 		return root, nil, err
 	}
-	query := wordsearch.Query{RepliesTo: q.root}
-	search, isReply := query.Request(), query.Matcher()
+	search := wordsearch.Query{RepliesTo: q.root}.Request()
 	search.Room, search.Thread, search.Before, search.Limit = q.room, q.root, last+1, SearchPage
 	if len(first.Records) == 1 && first.Records[0].Seq == q.root {
 		root = first.Records[0]
@@ -157,16 +155,10 @@ func (q threadRequest) fetch(ctx context.Context, s *client.Session, last uint64
 		if err != nil {
 			return root, replies, err
 		}
-		// A server before 0.6.0 names no root, and has searched for the text of direct replies.
-		target, _, _ := root.Answer()
-		if older := cmp.Or(page.Root, target.Seq); older != 0 && older < q.root {
-			return comms.Record{Seq: older}, nil, nil
+		if page.Root != 0 && page.Root < q.root {
+			return comms.Record{Seq: page.Root}, nil, nil
 		}
-		for _, rec := range page.Records {
-			if page.Root != 0 || isReply(rec) {
-				replies = append(replies, rec)
-			}
-		}
+		replies = append(replies, page.Records...)
 		if page.From >= search.Before {
 			break
 		}

@@ -38,7 +38,7 @@ func (c *Controller) ReportTyping() {
 	c.effects.Go(func() {
 		ctx, cancel := context.WithTimeout(c.effects.Ctx, typingInterval)
 		defer cancel()
-		_ = s.Typing(ctx, r.Name) // A late report is useless, and older servers reject it.
+		_ = s.Typing(ctx, r.Name) // A late report is useless.
 	})
 }
 

@@ -195,13 +195,13 @@ func runNames(p Program, line syntax.Parsed) bool {
 		return append(lines, r.Bots.Notices...)
 	}
 	if len(st.Owned) > 0 && st.Router.Up && r.Link.State != client.LinkReconnecting {
-		listsMembers := st.ListsMembers(room) && st.Profiles != nil // The output for scripts stays as released.
+		listsMembers := st.ListsMembers(room) && st.Profiles != nil // Scripts get only the users who are present.
 		st.Profiles = cmp.Or(st.Profiles, &people.Cache{})
 		p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (_ Lines, err error) {
 			if comms.IsPrivate(room) {
 				readers, _, err = people.Readers(ctx, s, room)
 			} else if listsMembers {
-				users, page, _ := st.Profiles.Members(ctx, s, room, "") // An older server lists none.
+				users, page, _ := st.Profiles.Members(ctx, s, room, "") // After an error, the list has only the users who are present.
 				readers, size = users, page.Size
 			}
 			_, _ = st.Profiles.Bots(ctx, s, readers.With(r.Users...)...) // After an error, the list has only usernames.

@@ -227,24 +227,22 @@ func TestPlainReportsOutageAndRecovery(t *testing.T) {
 	up := func(room string) client.Event { return client.RoomLink{Room: room, State: client.LinkUp} }
 	var due client.Event // The outage has lasted long enough to be printed.
 	for name, c := range map[string]struct {
-		script bool
 		events []client.Event
 		want   string
 	}{
-		"direct":      {false, []client.Event{down(direct), due, up(direct), up(direct)}, "* bob" + waits + back},
-		"group":       {false, []client.Event{down(group), due, up(group)}, "* bob, mia" + waits + back},
-		"partly back": {false, []client.Event{down(direct), down(board), due, up(board)}, "* bob, #board" + waits},
-		"short":       {false, []client.Event{down(board), up(board)}, ""},
-		"script":      {true, []client.Event{down(direct), due, up(direct)}, "* #ada+bob" + waits},
-		"left":        {false, []client.Event{down(board), due, client.Left{Room: board}, up(direct)}, "* #board" + waits},
+		"direct":      {[]client.Event{down(direct), due, up(direct), up(direct)}, "* bob" + waits + back},
+		"group":       {[]client.Event{down(group), due, up(group)}, "* bob, mia" + waits + back},
+		"partly back": {[]client.Event{down(direct), down(board), due, up(board)}, "* bob, #board" + waits},
+		"short":       {[]client.Event{down(board), up(board)}, ""},
+		"left":        {[]client.Event{down(board), due, client.Left{Room: board}, up(direct)}, "* #board" + waits},
 		"router": {
-			false, []client.Event{client.RouterLink{}, due, client.RouterLink{Up: true}},
+			[]client.Event{client.RouterLink{}, due, client.RouterLink{Up: true}},
 			"* no router is reachable, trying again\n" + back,
 		},
 	} {
 		var out strings.Builder
 		st := state.State{User: "ada"}.Join(group).WithMembers(group, []string{"ada", "bob", "mia"})
-		p := &lineClient{Options: Options{Out: &out, Script: c.script}, st: st}
+		p := &lineClient{Options: Options{Out: &out}, st: st}
 		for _, e := range c.events {
 			if e == due {
 				p.printOutage()
@@ -449,7 +447,7 @@ func TestPlainSearchOfAllRooms(t *testing.T) {
 	}
 	when := time.UnixMilli(f.History(comms.History{Room: "go", From: 100, Limit: 1}).Records[0].Time).Format("2006-01-02 15:04")
 	for _, want := range []string{
-		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n", "* 20 found, searched back to ", "; enter /find for older matches\n", "* 4 found in all of your 2 rooms\n* all of your 2 rooms was searched\n* 0 found",
+		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n", "* 20 found, searched back to ", "; enter /find for older matches\n", "* 4 found in your 2 rooms\n* all of your 2 rooms was searched\n* 0 found",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing in\n%s", want, out.String())
@@ -466,7 +464,7 @@ func TestPlainSearchByAuthor(t *testing.T) {
 	if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out, Script: true}); err != nil {
 		t.Error(err)
 	}
-	if want := "#go 123 bob: message 123\n* 1 found in all of #go\n* 0 found in all of #go\n"; !strings.Contains(out.String(), want) {
+	if want := "#go 123 bob: message 123\n* 1 found in #go\n* 0 found in #go\n"; !strings.Contains(out.String(), want) {
 		t.Errorf("%q is missing in\n%s", want, out.String())
 	}
 }
@@ -483,7 +481,7 @@ func TestPlainSearch(t *testing.T) {
 	}
 	for _, want := range []string{
 		"* usage: /search TEXT for this room, /find TEXT for all rooms\n", "#go 999 bob: message 999\n", "\n#go 980 bob: message 980\n* 20 found, searched back to #980; enter /search for older matches\n#go 979 bob: message 979\n",
-		"#go 123 bob: message 123\n* 1 found in all of #go\n* all of #go was searched\n",
+		"#go 123 bob: message 123\n* 1 found in #go\n* all of #go was searched\n",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing in\n%s", want, out.String())

@@ -84,23 +84,16 @@ func Defaults() Config {
 func ParseConfig(text string) (Config, error) {
 	c, err := parseConfig("your settings", text)
 	// Keep the text even if it is invalid. Otherwise, the next SetInMemory would discard the user's other settings.
-	c.file.path, c.file.text = "your settings", uncommentNewer(text)
+	c.file.path, c.file.text = "your settings", withoutPrefixes(text)
 	return c, err
 }
 
-// Text returns the configuration's source text, in a form that older versions can read.
-func (c Config) Text() string {
-	var text strings.Builder
-	for line := range strings.Lines(c.file.text) {
-		name, _, _ := strings.Cut(line, " =")
-		text.WriteString(newerSettings[name] + line)
-	}
-	return text.String()
-}
+// Text returns the configuration's source text.
+func (c Config) Text() string { return c.file.text }
 
 // parseSample parses Sample only once, because a gateway needs the defaults at every login.
 var parseSample = sync.OnceValues(func() (c Config, err error) {
-	_, err = toml.Decode(uncommentNewer(Sample), &c)
+	_, err = toml.Decode(Sample, &c)
 	return c, err
 })
 
@@ -114,7 +107,7 @@ func parseConfig(path, text string) (Config, error) {
 	defaults.Highlight = slices.Clone(defaults.Highlight)
 	defaults.Keys, defaults.Profiles = maps.Clone(defaults.Keys), maps.Clone(defaults.Profiles)
 	c := defaults
-	c.file = configFile{path, uncommentNewer(text)}
+	c.file = configFile{path, withoutPrefixes(text)}
 	if text == "" {
 		return c, nil
 	}

@@ -28,35 +28,21 @@ type Setting struct {
 // startOnly lists the settings that only take effect at startup.
 var startOnly = []string{"user", "router", "room", "log"}
 
-// newerSettings maps the settings that older versions do not know, and for which they would reject the whole file, to
-// a prefix that those versions treat as a comment. Release 0.6.0 rejects an unknown setting after "#px ", so every later
-// setting needs "#px+ ".
-var newerSettings = map[string]string{"order": "#px ", "clock": "#px ", "shard": "#px+ "}
+// settingPrefix is a pattern for the prefix that releases up to 0.12.0 wrote before some settings.
+const settingPrefix = `#px\+? `
 
-// newerPrefix is a pattern for the prefixes in newerSettings.
-const newerPrefix = `#px\+? `
+// prefixedLine matches the start of a line with a prefixed setting.
+var prefixedLine = regexp.MustCompile(`(?m)^` + settingPrefix + `(\w+\s*=)`)
 
-// newerLine matches the start of a line with a prefixed setting.
-var newerLine = regexp.MustCompile(`(?m)^` + newerPrefix + `((\w+)\s*=)`)
-
-// uncommentNewer removes the prefixes from the settings in a configuration text. A setting of a later version stays a
-// comment.
-func uncommentNewer(text string) string {
-	return newerLine.ReplaceAllStringFunc(text, func(start string) string {
-		parts := newerLine.FindStringSubmatch(start)
-		if strings.HasPrefix(start, "#px+") && newerSettings[parts[2]] == "" {
-			return start
-		}
-		return parts[1]
-	})
-}
+// withoutPrefixes removes the prefixes from the settings in a configuration text.
+func withoutPrefixes(text string) string { return prefixedLine.ReplaceAllString(text, "$1") }
 
 // sampleLine matches a setting in the sample and its trailing comment.
 var sampleLine = regexp.MustCompile(`(?m)^(\w+) = .*?# (.*)$`)
 
 // Settings returns the settings that Set can change, in the order of the sample.
 func (c Config) Settings() (all []Setting) {
-	top, _, _ := strings.Cut(uncommentNewer(Sample), "\n[")
+	top, _, _ := strings.Cut(Sample, "\n[")
 	values := map[string]any{}
 	toml.Decode(top, &values)         //nolint:errcheck // the sample is valid
 	toml.Decode(c.file.text, &values) //nolint:errcheck // already validated by LoadConfig
@@ -153,7 +139,7 @@ func (c Config) withChangedSetting(path, text, name, typed string) (next Config,
 	}
 	changed = withSetting(text, name, valueText(value))
 	if next, err = parseConfig(path, changed); err != nil {
-		at := configFile{path, uncommentNewer(changed)}.where(name) // Strip the error's location, because the rejected line is never written to the file.
+		at := configFile{path, withoutPrefixes(changed)}.where(name) // Strip the error's location, because the rejected line is never written to the file.
 		return c, "", errors.New(strings.TrimPrefix(err.Error(), at+": "))
 	}
 	next.Profiled = c.Profiled // Keep the user, router and room, which flags may have overridden.
@@ -183,7 +169,7 @@ func splitList(typed string) []any {
 func withSetting(text, name, value string) string {
 	lines := strings.SplitAfter(text, "\n")
 	const quoted = `"(?:[^"\\]|\\.)*"|'[^']*'`
-	set := regexp.MustCompile(`^((?:` + newerPrefix + `)?\s*` + name + `\s*=\s*)(` + quoted + `|\[(?:` + quoted + `|[^\]"'])*\]|\w+)`)
+	set := regexp.MustCompile(`^((?:` + settingPrefix + `)?\s*` + name + `\s*=\s*)(` + quoted + `|\[(?:` + quoted + `|[^\]"'])*\]|\w+)`)
 	at := 0 // insertion point, after the last top-level setting
 	for i, line := range lines {
 		if strings.HasPrefix(strings.TrimSpace(line), "[") {
@@ -200,6 +186,6 @@ func withSetting(text, name, value string) string {
 	if at > 0 && !strings.HasSuffix(lines[at-1], "\n") {
 		lines[at-1] += "\n"
 	}
-	setting := newerSettings[name] + name + " = " + value + "\n"
+	setting := name + " = " + value + "\n"
 	return strings.Join(slices.Insert(lines, at, setting), "")
 }

@@ -3,7 +3,6 @@ package profile
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -12,12 +11,12 @@ import (
 func TestSetChangesOnlyOneSettingInFile(t *testing.T) {
 	for name, c := range map[string]struct{ text, set, to, want, refused string }{
 		"no file":            {"", "theme", "dark", "theme = \"dark\"\n", ""},
-		"new here":           {"bell = true\n", "clock", "12h", "bell = true\n#px clock = \"12h\"\n", ""},
+		"new setting":        {"bell = true\n", "clock", "12h", "bell = true\nclock = \"12h\"\n", ""},
 		"a comment":          {"#px client reads this\n", "bell", "no", "bell = false\n#px client reads this\n", ""},
-		"new here, changed":  {"#px clock = \"12h\"\n", "clock", "24h", "#px clock = \"24h\"\n", ""},
+		"with a prefix":      {"#px clock = \"12h\"\n", "clock", "24h", "#px clock = \"24h\"\n", ""},
 		"it is there":        {"bell = true # loud\ntheme='dark'  # my eyes\n", "theme", "light", "bell = true # loud\ntheme=\"light\"  # my eyes\n", ""},
 		"above the tables":   {"# mine\nuser = \"ada\"\n\n[keys]\n\"Alt-J\" = \"next-room\"\n", "mouse", "yes", "# mine\nuser = \"ada\"\nmouse = true\n\n[keys]\n\"Alt-J\" = \"next-room\"\n", ""},
-		"only tables":        {"[keys]\n\"Alt-J\" = \"next-room\"\n", "order", "new", "#px order = \"new\"\n[keys]\n\"Alt-J\" = \"next-room\"\n", ""},
+		"only tables":        {"[keys]\n\"Alt-J\" = \"next-room\"\n", "order", "new", "order = \"new\"\n[keys]\n\"Alt-J\" = \"next-room\"\n", ""},
 		"a list":             {"highlight = [\"s4\"]", "highlight", "release s5", "highlight = [\"release\", \"s5\"]", ""},
 		"without a line end": {"user = \"ada\"", "bell", "no", "user = \"ada\"\nbell = false\n", ""},
 		"a wrong value":      {"user = \"ada\"\n", "clock", "13h", "user = \"ada\"\n", "clock = \"13h\": use 24h, 12h"},
@@ -74,29 +73,6 @@ func TestSetInMemory(t *testing.T) {
 		if refused := text == want; (err != nil) != refused || (setErr != nil) != refused || next.Text() != want {
 			t.Errorf("%q: read with %v, set with %v, and then %q", text, err, setErr, next.Text())
 		}
-	}
-}
-
-// TestShardSettingIsACommentForRelease060 uses the pattern with which that release finds settings in comments.
-func TestShardSettingIsACommentForRelease060(t *testing.T) {
-	config, err := Defaults().SetInMemory("shard", "off")
-	if err == nil {
-		config, err = ParseConfig(config.Text()) // as the SSH gateway does at the next login
-	}
-	if err != nil || config.Shard != "off" {
-		t.Fatalf("the setting is %q (%v), want off", config.Shard, err)
-	}
-	visible := regexp.MustCompile(`(?m)^(#px )?shard\s*=`)
-	for _, text := range []string{Sample, config.Text(), withSetting("", "shard", `"off"`), withSetting(Sample, "shard", `"off"`)} {
-		if visible.MatchString(text) {
-			t.Errorf("release 0.6.0 would reject:\n%s", text)
-		}
-	}
-}
-
-func TestSettingOfALaterVersionIsIgnored(t *testing.T) {
-	if _, err := ParseConfig("#px+ future = 1\n"); err != nil {
-		t.Error(err)
 	}
 }
 

@@ -25,7 +25,7 @@ func (f configFile) checkTypes() error {
 	if _, err := toml.Decode(f.text, &file); err != nil {
 		return nil // parseConfig reports the same error in more detail.
 	}
-	if _, err := toml.Decode(uncommentNewer(Sample), &sample); err != nil {
+	if _, err := toml.Decode(withoutPrefixes(Sample), &sample); err != nil {
 		return fmt.Errorf("cannot parse the built-in configuration: %w", err)
 	}
 	sample["keys"] = map[string]any{anyName: ""}

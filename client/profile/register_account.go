@@ -42,7 +42,7 @@ func Claim(ctx context.Context, opts client.Options) (*client.Session, error) {
 	opts.Claim = true
 	s, err := client.Connect(ctx, opts)
 	switch {
-	case before == nil && (refusal.Is(err) || err == nil && !s.HasNames() && !s.Own()):
+	case before == nil && refusal.Is(err):
 		removeKey(opts.User, opts.Routers, opts.Key)
 	case err == nil: // Record which cluster the routers belong to, so that KnownKey finds the key.
 		SetPlace(Place(opts.User, opts.Routers, s.Cluster()), opts.Routers, s.Cluster()) //nolint:errcheck // registration has succeeded anyway, and the client reports the problem later

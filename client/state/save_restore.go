@@ -23,26 +23,24 @@ type Saved struct {
 	Rooms  map[string]SavedRoom `json:"rooms,omitempty"`
 	Outbox []SavedMessage       `json:"outbox,omitempty"` // unacknowledged records
 	Inputs []string             `json:"inputs,omitempty"` // input history
-	// InputRooms has the room of each entry in Inputs. Older versions drop it, and the entries then appear in all
-	// rooms.
+	// InputRooms has the room of each entry in Inputs. Without it, the entries appear in all rooms.
 	InputRooms []string `json:"input_rooms,omitempty"`
-	// InputMessages identifies the message that each entry in Inputs created or edited. Older versions of px drop it.
+	// InputMessages identifies the message that each entry in Inputs created or edited.
 	InputMessages []SentMessage `json:"input_messages,omitempty"`
 	Asked         bool          `json:"asked,omitempty"` // the user has been asked whether to register the name
 	HideRooms     bool          `json:"hide_rooms,omitempty"`
 	HidePeople    bool          `json:"hide_people,omitempty"`
 	Ignored       []string      `json:"ignored,omitempty"`  // ignore list, until it is loaded from the cluster
 	TimeZone      string        `json:"timezone,omitempty"` // the account's time zone, until it is loaded from the cluster
-	// NotesShown means that each room's Unseen and Before ranges cover every message that was never displayed. Older
-	// versions do not track this, and drop the field.
+	// NotesShown means that each room's Unseen and Before ranges cover every message that was never displayed.
 	NotesShown bool `json:"notes_shown,omitempty"`
 	// Settings is the configuration text of a user who has no configuration file, such as an SSH user.
 	Settings string `json:"settings,omitempty"`
-	// NotSent has the lines whose destination did not open. Older versions of px drop it.
+	// NotSent has the lines whose destination did not open.
 	NotSent []pending.NotSent `json:"not_sent,omitempty"`
-	// ByName is RoomList.ByName. Older versions of px drop it, so an order that they have saved stays.
+	// ByName is RoomList.ByName.
 	ByName bool `json:"by_name,omitempty"`
-	// External keeps public rooms from opening before the login. Older versions of px drop it.
+	// External keeps public rooms from opening before the login.
 	External bool `json:"external,omitempty"`
 }
 
@@ -54,7 +52,6 @@ type SavedRoom struct {
 	Aside  string      `json:"aside,omitempty"` // draft text that a command has temporarily replaced
 	Read   uint64      `json:"read,omitempty"`
 	Unseen comms.Spans `json:"unseen,omitempty"` // messages at or before the read position that were never displayed
-	Calls  comms.Spans `json:"calls,omitempty"`  // the mentions among Unseen, which only older versions of px read
 	Before comms.Spans `json:"before,omitempty"` // like Unseen, for messages from before the user joined
 	Level  string      `json:"level,omitempty"`
 	Place  int         `json:"place,omitempty"`
@@ -62,13 +59,13 @@ type SavedRoom struct {
 	// Visited distinguishes an empty room that was read up to 0 from one that was never joined. Files from older
 	// versions lack it.
 	Visited bool   `json:"visited,omitempty"`
-	Epoch   uint64 `json:"epoch,omitempty"` // see unread.Tracker.Kept; older versions of px drop it
-	// ThreadDrafts holds the unsent text of each thread, by its root. Older versions of px drop it.
+	Epoch   uint64 `json:"epoch,omitempty"` // see unread.Tracker.Kept
+	// ThreadDrafts holds the unsent text of each thread, by its root.
 	ThreadDrafts map[uint64]string `json:"thread_drafts,omitempty"`
-	// Title and Archived arrange the room list until the room is joined. Older versions of px drop them.
+	// Title and Archived arrange the room list until the room is joined.
 	Title    string `json:"title,omitempty"`
 	Archived bool   `json:"archived,omitempty"`
-	// Audience marks the room while the client is offline. Older versions of px drop it.
+	// Audience marks the room while the client is offline.
 	Audience comms.Audience `json:"audience,omitzero"`
 }
 
@@ -79,16 +76,15 @@ type SavedMessage struct {
 	Text string `json:"text"`
 	Seen uint64 `json:"seen"`
 	Kind string `json:"kind,omitempty"`
-	// Topic is true if Kind is comms.KindTopic. Older versions of px read this field instead of Kind.
+	// Topic is how the first releases saved comms.KindTopic. It is only read.
 	Topic bool `json:"topic,omitempty"`
-	// Answers is the sequence number of the message replied to; see client.Pending. Older versions of px drop this
-	// field, but still send the same text.
+	// Answers is the sequence number of the message replied to; see client.Pending.
 	Answers     uint64 `json:"answers,omitempty"`
 	AnswersTime int64  `json:"answers_time,omitempty"`
 	Failed      string `json:"failed,omitempty"` // the error, if it failed
 	Unsure      bool   `json:"unsure,omitempty"` // the message failed, but may have been stored anyway
 
-	// IsCommitted means that the client which has saved the message cannot take it back. Older versions of px drop it.
+	// IsCommitted means that the client which has saved the message cannot take it back.
 	IsCommitted bool `json:"committed,omitempty"`
 
 	InThread bool `json:"in_thread,omitempty"` // see client.Pending
@@ -183,7 +179,7 @@ func (s State) Save() Saved {
 			to, _, _ := l.Answer()
 			file, _ := l.Fields.File()
 			saved.Outbox = append(saved.Outbox, SavedMessage{
-				Room: r.Name, ID: l.ID, Text: l.Content, Seen: l.Seen, Kind: l.Kind, Topic: l.Kind == comms.KindTopic, Failed: l.Reason, Unsure: l.Unsure,
+				Room: r.Name, ID: l.ID, Text: l.Content, Seen: l.Seen, Kind: l.Kind, Failed: l.Reason, Unsure: l.Unsure,
 				Answers: to.Seq, AnswersTime: l.AnswersTime, File: file, AfterFile: l.AfterFile,
 				InThread: l.Fields.InThread(), IsCommitted: l.Mark == Queued && !l.IsLocal,
 			})
@@ -197,7 +193,7 @@ func (r *Room) save() SavedRoom {
 	seen := r.Saved()
 	saved := SavedRoom{
 		Joined: r.In() || r.Joining || r.Place > 0, Parted: r.Parted, Visited: r.Visited, Draft: r.DraftOf(0).Own(), Aside: r.DraftOf(0).Aside(),
-		Read: seen.Read, Before: seen.Before, Unseen: seen.Unseen, Calls: seen.Calls, Epoch: seen.Epoch, Level: r.Level, Place: r.Place,
+		Read: seen.Read, Before: seen.Before, Unseen: seen.Unseen, Epoch: seen.Epoch, Level: r.Level, Place: r.Place,
 	}
 	saved.ThreadDrafts = r.threadDrafts()
 	if r.Place > 0 {

@@ -28,8 +28,7 @@ func (s State) ForCluster(saved Saved, savedActive string) Saved {
 		if s.Browser {
 			r = r.asJoined()
 		}
-		isArranged := r.Place > 0 && !saved.ByName // Gateways up to 0.9.0 do not read FactRoomOrder.
-		if r.hasDraft() || name == saved.Active || isArranged || !s.Personal.implies(name, r, marks[name]) {
+		if r.hasDraft() || name == saved.Active || !s.Personal.implies(name, r, marks[name]) {
 			rooms[name] = r
 		}
 	}
@@ -39,7 +38,7 @@ func (s State) ForCluster(saved Saved, savedActive string) Saved {
 
 // asJoined returns the room with its read position reset to where the user joined.
 func (r SavedRoom) asJoined() SavedRoom {
-	r.Read, r.Epoch, r.Calls = 0, 0, nil
+	r.Read, r.Epoch = 0, 0
 	if len(r.Before) > 0 {
 		r.Read = r.Before[len(r.Before)-1][1]
 	}

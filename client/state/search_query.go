@@ -50,7 +50,7 @@ func (s State) Find(q Query, rooms []string) *Search {
 				requests = append(requests, request)
 			}
 		}
-	case q.Threads: // An older server searches for the text, which every reply contains, and so reveals its age.
+	case q.Threads: // The shard ignores the text, but a search requires one.
 		requests = append(requests, comms.SearchRoom{Followed: true, Text: " #"})
 	case !words.IsEmpty() && !q.Later:
 		requests = append(requests, words.Request())

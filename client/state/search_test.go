@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // searchPage returns a shard's response to q after scanning at most look records.
@@ -20,7 +21,7 @@ func searchPage(log []comms.Record, q comms.SearchRoom, look int) (page comms.Se
 			continue
 		}
 		page.From, page.Time = rec.Seq, rec.Time
-		if comms.NewFinder(q.Text).In(rec.Content) {
+		if wordsearch.NewFilter(q.Text, q.Words).Matches(rec) {
 			page.Records = append(page.Records, rec)
 		}
 		if look--; look == 0 || len(page.Records) == q.Limit {
@@ -45,7 +46,7 @@ func shardPage(logs map[string][]comms.Record, q comms.SearchRoom, look int, ser
 				break
 			}
 			also.From = rec.Seq
-			if comms.NewFinder(q.Text).In(rec.Content) {
+			if wordsearch.NewFilter(q.Text, q.Words).Matches(rec) {
 				also.Records = append(also.Records, rec)
 			}
 		}

@@ -30,7 +30,7 @@ func TestSetAppliesAndSavesSettings(t *testing.T) {
 	if shown(); !a.st.NewFirst || !a.drawn.mouseReporting {
 		t.Errorf("new first: %t, the mouse: %t", a.st.NewFirst, a.drawn.mouseReporting)
 	}
-	if b, err := os.ReadFile(profile.ConfigPath()); err != nil || string(b) != "mouse = true\n#px order = \"new\"\n#px clock = \"12h\"\n" {
+	if b, err := os.ReadFile(profile.ConfigPath()); err != nil || string(b) != "clock = \"12h\"\norder = \"new\"\nmouse = true\n" {
 		t.Errorf("the file has %s, %v", b, err)
 	}
 	a.typed("/set clock noon\n")

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"strings"
 	"testing"
@@ -14,11 +13,10 @@ func TestFlagsMayFollowArguments(t *testing.T) {
 		"px":                                         "px",
 		"px where tea --json":                        "px where --json tea",
 		"px where tea --router a:1 --json":           "px where --router a:1 --json tea",
-		"px create tea --description=quiet":          "px create --topic=quiet tea",
+		"px create tea --topic=quiet":                "px create --topic=quiet tea",
 		"px drain s1 --data /d":                      "px drain --data /d s1",
 		"px export - --data /d":                      "px export --data /d -",
 		"px send --room go use the -v flag":          "px send --room go use the -v flag",
-		"px send --room go job --id 7 is done":       "px send --room go job --id 7 is done",
 		"px send --room go where is -h":              "px send --room go where is -h",
 		"px send --room go -- --json is a flag":      "px send --room go -- --json is a flag",
 		"px where tea --help":                        "px help where",
@@ -27,14 +25,12 @@ func TestFlagsMayFollowArguments(t *testing.T) {
 		"px where --router -h tea":                   "px where --router -h tea",
 		"px where --room tea --json":                 "px where --json tea",
 		"px edit 5 hi --room=tea":                    "px edit tea 5 hi",
-		"px edit tea 5 use --room x":                 "px edit tea 5 use --room x",
-		"px send --room go use --env-file x":         "px send --room go use --env-file x",
 		"px --env-file f where tea":                  "px where --env-file f tea",
-		"px room tea ban eve --why=x":                "px room ban --reason=x tea eve",
+		"px room tea ban eve --reason=x":             "px room ban --reason=x tea eve",
 		"px room --room tea ban eve":                 "px room ban tea eve",
 		"px room --user ban ban ban eve":             "px room ban --user ban ban eve",
 		"px room ban --help":                         "px help room ban",
-		"px people --why list block list":            "px user block --reason list list",
+		"px user --reason list block list":           "px user block --reason list list",
 		"px where --fly tea":                         "px where --fly tea",
 		"px send --room go a -- --room rust --fly b": "px send --room go a -- --room rust --fly b",
 	} {
@@ -43,29 +39,12 @@ func TestFlagsMayFollowArguments(t *testing.T) {
 		}
 	}
 	// These flags must be neither dropped silently nor sent as text.
-	for _, in := range []string{"px send --room go try px tail --room rust", "px send --room go hello --router=a:1"} {
+	for _, in := range []string{
+		"px send --room go try px tail --room rust", "px send --room go hello --router=a:1", "px send --room go job --id 7",
+		"px send --room ci ran tar --file x.tar", "px edit tea 5 use --room x",
+	} {
 		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(in)); !errors.Is(err, cmdline.ErrUsage) {
 			t.Errorf("%s became %s, %v", in, strings.Join(got, " "), err)
-		}
-	}
-}
-
-// TestNewerFlagsInTextRemainText protects scripts that were written before these flags existed.
-func TestNewerFlagsInTextRemainText(t *testing.T) {
-	for line, want := range map[string]string{
-		"px send --room ci ran tar --file x.tar":                "",
-		"px send --room ci a --file-name=x --reply-to 1 --here": "",
-		"px search general --room x":                            "",
-		"px search general --env-file x":                        "",
-		"px edit tea 5 --room x":                                "",
-		"px send --room ci --here --file x.tar hi":              "",
-		"px search --room general --env-file f x":               "px search --env-file f general x",
-		"px search general --room x --json":                     "px search --json general --room x",
-		"px react tea 5 --remove x":                             "px react --remove tea 5 x",
-	} {
-		want = cmp.Or(want, line)
-		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(line)); err != nil || strings.Join(got, " ") != want {
-			t.Errorf("%s: got %q, %v; want %s", line, got, err, want)
 		}
 	}
 }

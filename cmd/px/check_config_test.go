@@ -1,11 +1,14 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
 )
@@ -17,7 +20,7 @@ func writeEnvFile(t *testing.T, text string) string {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"PX_RATE_LIMIT", "PX_TALK_RATE", "PX_CLUSTER"} {
+	for _, name := range []string{"PX_RATE_LIMIT", "PX_RATE_LIMIT", "PX_CLUSTER"} {
 		t.Setenv(name, "")
 		os.Unsetenv(name)
 	}
@@ -27,10 +30,10 @@ func writeEnvFile(t *testing.T, text string) string {
 func TestFlagsOverrideEnvironmentOverridesFile(t *testing.T) {
 	for _, c := range []struct{ file, variable, flag, want string }{
 		{"PX_RATE_LIMIT=1", "", "", "1"},
-		{"PX_TALK_RATE=1", "", "", "1"},
+		{"PX_RATE_LIMIT=1", "", "", "1"},
 		{"PX_RATE_LIMIT=1", "PX_RATE_LIMIT", "", "2"},
-		{"PX_RATE_LIMIT=1", "PX_TALK_RATE", "", "2"},
-		{"PX_TALK_RATE=1", "PX_RATE_LIMIT", "--talk-rate 3", "3"},
+		{"PX_RATE_LIMIT=1", "PX_RATE_LIMIT", "", "2"},
+		{"PX_RATE_LIMIT=1", "PX_RATE_LIMIT", "--rate-limit 3", "3"},
 	} {
 		path := writeEnvFile(t, c.file)
 		if c.variable != "" {
@@ -81,7 +84,7 @@ func TestCheckConfigReadsOptionLines(t *testing.T) {
 	for _, c := range []struct{ command, file, problem, warning string }{
 		{"router", `ROUTER_OPTIONS="--listen 127.0.0.1:0"` + "\nSSH_OPTIONS='--listen :22'\nTZ=UTC", "", ""},
 		{"router", `ROUTER_OPTIONS="--lisen 127.0.0.1:0"`, "ROUTER_OPTIONS", ""},
-		{"router", `ROUTER_OPTIONS="--check-config=false --talk-rate 5"`, "", ""},
+		{"router", `ROUTER_OPTIONS="--check-config=false --rate-limit 5"`, "", ""},
 		{"router", `ROUTER_OPTIONS="--help"`, "ROUTER_OPTIONS", ""},
 		{"router", `ROUTER_OPTIONS="--rooms '/no such file'"`, "/no such file", ""},
 		{"router --rate-limit 5", `ROUTER_OPTIONS="--rate-limit fast"`, "", ""},
@@ -94,7 +97,7 @@ func TestCheckConfigReadsOptionLines(t *testing.T) {
 		{"router", "PX_RETENSION=90d", "", "PX_RETENSION is unknown, and has no effect; did you mean PX_RETENTION?"},
 		{"router", "ROUTER_OPTION=x", "", "did you mean ROUTER_OPTIONS?"},
 		{"router", "px_retention=90d", "", "px_retention is unknown"},
-		{"router", "PX_TALK_RATE=5", "", ""},
+		{"router", "PX_RATE_LIMIT=5", "", ""},
 	} {
 		os.Unsetenv("PX_RETENSION")
 		var out, warnings strings.Builder
@@ -113,4 +116,19 @@ func TestCheckConfigReadsOptionLines(t *testing.T) {
 			t.Errorf("%+v: got the warnings %q", c, got)
 		}
 	}
+}
+
+// flagValue parses a command with args, and returns the value of a flag.
+func flagValue(t *testing.T, command, flag, args string) (value string) {
+	t.Helper()
+	app, name := newApp(), cmdline.FlagName(flag)
+	app.Command(command).Before = nil
+	app.Command(command).Action = func(c *cli.Context) error {
+		value = fmt.Sprint(c.String(name), c.StringSlice(name))
+		return nil
+	}
+	if err := cmdline.Run(t.Context(), app, strings.Fields(cmdline.Spelling(command)+" "+args)); err != nil {
+		t.Fatalf("px %s %s: %v", command, args, err)
+	}
+	return value
 }

@@ -116,9 +116,7 @@ func registerOrConnectAsGuest(ctx context.Context, opts client.Options, retryCom
 		fmt.Fprintf(os.Stderr, "px: registered %s; only you can use this name\n", opts.User)
 		return s, nil
 	case why == nil:
-		if s.HasNames() {
-			fmt.Fprintf(os.Stderr, "px: %s is not registered yet; to register it, run %s\n", opts.User, retryCommand)
-		}
+		fmt.Fprintf(os.Stderr, "px: %s is not registered yet; to register it, run %s\n", opts.User, retryCommand)
 		return s, nil
 	case errors.As(why, &unreachable):
 		return nil, why

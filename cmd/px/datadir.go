@@ -41,7 +41,7 @@ func resolveDataDir(c *cli.Context) error {
 // resolveDataDir or readSecret when they need it.
 func resolveDataDirEarly(c *cli.Context) error {
 	switch first, _, _ := strings.Cut(c.Command.Name, " "); first {
-	case "room", "user", "device", "invite", "webhook", "registration", "purge", "operator", "people", "delete", "top", "where", "setup":
+	case "room", "user", "device", "invite", "webhook", "registration", "purge", "operator", "delete", "top", "where", "setup":
 		return nil
 	case "drain", "secret":
 		if hasExplicitSecret(c) {

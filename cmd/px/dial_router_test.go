@@ -16,12 +16,12 @@ func TestStatusSurvivesAnAccountChangeWithRegistrationClosed(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	router, dir := startCluster(t)
-	mustRun(t, "people", "--router", router, "--data", dir, "door", "shut")
+	mustRun(t, "registration", "--router", router, "--data", dir, "shut")
 	interrupted := false
 	status := func(ctx context.Context, guest *client.Session) (err error) {
 		if !interrupted {
 			interrupted = true
-			mustRun(t, "people", "--router", router, "--data", dir, "keep", "bot")
+			mustRun(t, "user", "--router", router, "--data", dir, "reserve", "bot")
 			for ; err == nil; time.Sleep(10 * time.Millisecond) {
 				_, err = guest.Status(ctx)
 			}

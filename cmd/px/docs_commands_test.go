@@ -58,7 +58,7 @@ func pxArguments(words []string) []string {
 
 // checkCommandLine parses a documented command line without running it. A fragment may omit flag values or have
 // placeholders for them, so only its command and the names of its flags are checked.
-func checkCommandLine(t *testing.T, args []string, isFragment, allowOld bool) error {
+func checkCommandLine(t *testing.T, args []string, isFragment bool) error {
 	app := newApp()
 	app.Writer, app.ErrWriter = io.Discard, io.Discard
 	if i := slices.Index(args, "--env-file"); i >= 0 && i+1 < len(args) { // Do not read this machine's file.
@@ -81,12 +81,7 @@ func checkCommandLine(t *testing.T, args []string, isFragment, allowOld bool) er
 			continue
 		} else if f == nil {
 			return fmt.Errorf("px %s has no flag %s", command.Name, arg)
-		} else if f.Names()[0] != cmdline.FlagName(arg) && !allowOld {
-			return fmt.Errorf("%s is an old spelling", arg)
 		}
-	}
-	if cmdline.UsedOldSpelling(&cli.Context{App: app}) && !allowOld {
-		return fmt.Errorf("it is an old spelling of px %s", command.Name)
 	}
 	if isFragment || command.Name == "help" {
 		return checkWords(app, command, slices.DeleteFunc(line[2:], func(word string) bool { return word != strings.ToLower(word) }), isFragment)
@@ -126,15 +121,14 @@ func TestDocumentedCommandLinesParse(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	checked := map[string]bool{}
 	for path, text := range pages(t) {
-		allowOld := slices.Contains([]string{"release-notes.md", "commands.md"}, filepath.Base(path))
 		check := func(script string, isFragment bool) {
 			for _, args := range pxCommandLines(script) {
-				key := fmt.Sprint(args, isFragment, allowOld)
+				key := fmt.Sprint(args, isFragment)
 				if checked[key] || isFragment && args[0] != strings.ToLower(args[0]) { // px COMMAND
 					continue
 				}
 				checked[key] = true
-				if err := checkCommandLine(t, args, isFragment, allowOld); err != nil {
+				if err := checkCommandLine(t, args, isFragment); err != nil {
 					t.Errorf("%s: px %s: %v", path, strings.Join(args, " "), err)
 				}
 			}
@@ -159,7 +153,7 @@ func TestMistakesInDocumentedCommandLinesAreFound(t *testing.T) {
 		"px fly", "sudo -u px px user fly ada", "PX_USER=a px status --fly # comment", "make | px send --room go \\\n --timeout x", "px help fly",
 		"px room go fly eve", "x=$(px people claim ada)", "go run ./cmd/px up --talk-rate 1", "px shard --sync maybe >log 2>&1 &",
 	} {
-		if lines := pxCommandLines(script); len(lines) != 1 || checkCommandLine(t, lines[0], false, false) == nil {
+		if lines := pxCommandLines(script); len(lines) != 1 || checkCommandLine(t, lines[0], false) == nil {
 			t.Errorf("%s: found %q and no mistake", script, lines)
 		}
 	}

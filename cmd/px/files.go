@@ -50,8 +50,7 @@ func filesCommand() *cli.Command {
 			Name: "move", Usage: "move all uploaded files while users chat",
 			UsageText: "px files move [OPTIONS] s3|embedded\nexample: px files move s3\nexample: px files move embedded",
 			Description: "New uploads go to the target at once. px verifies the copy of each file, and then deletes the original. " +
-				"After an interruption, run the command again.\n\n" +
-				"The first move to S3 upgrades the storage to version 8, which releases up to 0.9.0 cannot open.",
+				"After an interruption, run the command again.",
 			Flags: flags(), Action: moveFiles,
 		}, {
 			Name: "claim", Usage: "let this cluster delete its files in S3 again",
@@ -185,17 +184,14 @@ func prepareS3(c *cli.Context, log roomlog.Log) error {
 		return cmdline.Usagef("px files move s3 requires --s3-url and credentials, the same as the servers have; see px help s3")
 	}
 	version, err := log.Version(c.Context)
-	if err := cmp.Or(err, probeBucket(c), roomlog.CheckNodeVersions(c.Context, log, roomlog.Version8)); err != nil {
+	if err := cmp.Or(err, probeBucket(c), roomlog.CheckReleases(c.Context, log)); err != nil {
 		return err
 	}
 	if err := checkNodesUseBucket(c, log); err != nil {
 		return err
 	}
-	effects := []string{"this moves all files to " + url + ", and deletes them from the cluster's disks"}
-	if version < roomlog.Version8 {
-		effects = append(effects, "this upgrades the storage to version 8, which releases up to 0.9.0 cannot open")
-	}
-	if err := cmdline.LogAndConfirm(c, "Continue?", effects...); err != nil {
+	effect := "this moves all files to " + url + ", and deletes them from the cluster's disks"
+	if err := cmdline.LogAndConfirm(c, "Continue?", effect); err != nil {
 		return err
 	}
 	if version < roomlog.Version6 { // Later versions have other defaults, which this server has not chosen.

@@ -22,7 +22,7 @@ func outputOf(t *testing.T, line string) (string, error) {
 
 func TestHelpFitsAndStartsWithAnExample(t *testing.T) {
 	t.Setenv("HOME", "/"+strings.Repeat("long/", 30)) // Some defaults contain this path.
-	names := []string{"", "people"}
+	names := []string{""}
 	for _, command := range newApp().VisibleCommands() {
 		names = append(names, command.Name)
 	}
@@ -55,13 +55,13 @@ func TestHelpShowsOneDefaultPerFlag(t *testing.T) {
 	}
 }
 
-// TestHelpFlagWorksInAnyPosition includes invalid command lines and old spellings.
+// TestHelpFlagWorksInAnyPosition includes invalid command lines.
 func TestHelpFlagWorksInAnyPosition(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
 		"where general --help": "where", "stress fanout -h": "stress", "send -h hi": "send", "drain --fly s1 --help": "drain",
-		"user --help register": "user register", "help user register ada": "user register", "people claim -h": "user register",
-		"hook --help": "webhook create", "room go ban eve --help": "room ban", "room go --help": "room", "--help send": "send",
+		"user --help register": "user register", "help user register ada": "user register", "user register -h": "user register",
+		"room go ban eve --help": "room ban", "room go --help": "room", "--help send": "send",
 	} {
 		if help, err := outputOf(t, line); err != nil || !strings.HasPrefix(help, "px "+want+" - ") {
 			t.Errorf("px %s: got %v, %.40q; want the help of px %s", line, err, help, want)
@@ -91,7 +91,7 @@ func TestMistypedCommandsGetSuggestions(t *testing.T) {
 	for line, want := range map[string]string{
 		"stauts": "px status?", "sned": "px send?", "users": "px user?", "webhooks": "px webhook?", "regist": "px registration?",
 		"ban eve": "px room ROOM ban?", "register": "px user register?", "user regster ada": "px user register?",
-		"user claim ada": "px user register?", "people clam ada": "px user register?", "room go bna eve": "px room ROOM ban?",
+		"room go bna eve":       "px room ROOM ban?",
 		"secret --data d rotat": "px secret rotate?", "invite lsit": "px invite list?", "help comands": "px help commands?",
 		"status --jsno": "--json?", "xyzzy": "", "user xyzzy": "", "status --xyzzy": "",
 		"serve": "px up?", "Start": "px up?", "login": "px client?", "dump": "px export?", "restore x": "px import?",
@@ -110,7 +110,7 @@ func TestSynonymsAreNotCommandsAndSuggestOne(t *testing.T) {
 	t.Parallel()
 	seen := map[string]bool{}
 	for line, words := range cmdline.Synonyms {
-		if err := checkCommandLine(t, strings.Fields(line), true, false); err != nil {
+		if err := checkCommandLine(t, strings.Fields(line), true); err != nil {
 			t.Errorf("px %s: %v", line, err)
 		}
 		for _, word := range words {

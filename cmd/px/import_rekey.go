@@ -106,10 +106,6 @@ func rekey(c *cli.Context, log roomlog.Log, former membership.Secret, note func(
 		note("generated a new secret in %s; do not overwrite that file with an older secret", membership.SecretFile(data, file, env))
 	}
 	done, err := app.Rekey(c.Context, log, former, secret, sshd.ResealHostKey)
-	if errors.Is(err, app.ErrNoAccounts) {
-		note("%v. Start the restored nodes with the backup's secret; otherwise clients will see a different cluster", err)
-		return nil
-	}
 	if err != nil {
 		return err
 	}

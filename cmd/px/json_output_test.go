@@ -2,11 +2,15 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/resources/testkit/testwait"
 )
 
@@ -61,6 +65,25 @@ func TestJSONOutput(t *testing.T) {
 			}
 		}
 	}
-	t.Setenv("PX_JSON", "true") // It did not affect px people list.
-	eventualOutputOf(t, "people list", regexp.MustCompile(`^ada +0 keys`))
+}
+
+// standardOutputOf runs a command line in this process, and returns its standard output. It redirects the standard
+// streams, so its callers cannot be parallel.
+func standardOutputOf(t *testing.T, line string) (string, error) {
+	t.Helper()
+	dir, streams := t.TempDir(), map[string]**os.File{"in": &os.Stdin, "out": &os.Stdout, "errors": &os.Stderr}
+	for name, stream := range streams {
+		f, err := os.Create(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func(original *os.File) {
+			*stream = original
+			f.Close()
+		}(*stream)
+		*stream = f
+	}
+	err := cmdline.Run(t.Context(), newApp(), strings.Fields("px "+line))
+	out, readErr := os.ReadFile(filepath.Join(dir, "out"))
+	return string(out), errors.Join(err, readErr)
 }

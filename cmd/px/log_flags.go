@@ -8,7 +8,6 @@ import (
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/faulttext"
 	"positivity-exchange/resources/contain"
 )
 
@@ -33,7 +32,7 @@ func loggerTo(c *cli.Context, w io.Writer) (*slog.Logger, error) {
 	var logger *slog.Logger
 	switch format := c.String("log-format"); format {
 	case "", "text":
-		logger = slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: editLogAttr}))
+		logger = slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: hidePrivateRooms}))
 	case "json":
 		logger = slog.New(slog.NewJSONHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: editJSONLogAttr}))
 	default:
@@ -43,21 +42,13 @@ func loggerTo(c *cli.Context, w io.Writer) (*slog.Logger, error) {
 	return logger, nil
 }
 
-// editLogAttr prepares a log attribute for operators.
-func editLogAttr(groups []string, a slog.Attr) slog.Attr {
-	if a.Key == "err" {
-		a.Value = slog.StringValue(faulttext.Error(a.Value.String()))
-	}
-	return hidePrivateRooms(groups, a)
-}
-
-// editJSONLogAttr is like editLogAttr, and logs structures as text. Their JSON would bypass String methods, and follow
+// editJSONLogAttr is like hidePrivateRooms, and logs structures as text. Their JSON would bypass String methods, and follow
 // pointers that hidePrivateRooms does not check.
 func editJSONLogAttr(groups []string, a slog.Attr) slog.Attr {
 	if a.Value.Kind() == slog.KindAny {
 		a.Value = slog.StringValue(a.Value.String())
 	}
-	return editLogAttr(groups, a)
+	return hidePrivateRooms(groups, a)
 }
 
 // hidePrivateRooms redacts the names of private rooms in a log attribute, including in errors.

@@ -241,7 +241,7 @@ func describeReplication(o machine.Overview) string {
 	case isStopped && !replicas.Survives(lost):
 		text += "\ntoo many machines are down, so rooms have stopped: check the network between the machines first; " +
 			jetstreamlog.RestoreFromSurvivor
-	case o.Replicas > 0: // Older releases do not report the tolerance.
+	case o.Replicas > 0:
 		text += fmt.Sprintf("\nfurther machines that may fail now: %d", o.Tolerance)
 	}
 	if o.Changing != "" {

@@ -59,7 +59,7 @@ func setReplicas(c *cli.Context, machines *admin.Machines, replicas int) error {
 	}
 	effect := "every stream keeps 3 replicas, and px deletes any others; the cluster then survives the failure of only one machine"
 	if replicas == machine.MaxReplicas {
-		effect = "every stream gets 5 replicas; releases up to 0.7.0 then cannot start on these machines"
+		effect = "every stream gets 5 replicas"
 	}
 	if err := cmdline.Confirm(c, "Change the number of replicas?", effect); err != nil {
 		return err

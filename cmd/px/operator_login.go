@@ -61,7 +61,7 @@ func newOperator(c *cli.Context) (*operator, error) {
 
 // connect opens a session that authenticates with the cluster secret, so that the registration policy does not apply to
 // it and it is not listed among recent logins. If the router rejects that login, connect logs in as a guest instead.
-// Older routers support no operator login, and if the secret is wrong, the first request to a shard reports that.
+// If the secret is wrong, the first request to a shard reports that.
 func (o *operator) connect() (*client.Session, error) {
 	c := o.c
 	s, err := dial(c.Context, c, c.String("router"), o.SessionOptions())

@@ -75,14 +75,6 @@ func commandReference(app *cli.App) string {
 		}
 		writeCommandSection(&out, page, firstUse)
 	}
-	out.WriteString("\n## Old spellings\n\nThese old names of commands and flags will keep working, but the help does not list them. An old command prints the same standard output as before it was renamed.\n" +
-		"The old names of environment variables work too: for example, you can set `PX_LOG` instead of `PX_STORE`.\n\n| Old | Current |\n|---|---|\n")
-	for _, a := range cmdline.Aliases {
-		if a.IsCommand() {
-			a.Old, a.New = cmdline.Spelling(a.Old), cmdline.Spelling(a.New)
-		}
-		fmt.Fprintf(&out, "| `%s` | `%s` |\n", a.Old, a.New)
-	}
 	return out.String()
 }
 

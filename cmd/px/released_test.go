@@ -2,13 +2,9 @@ package main
 
 import (
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -16,7 +12,6 @@ import (
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/test/released"
-	"positivity-exchange/comms/setting"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -37,7 +32,7 @@ func flagsOf(flags []cli.Flag) (list []string) {
 	return slices.Compact(list)
 }
 
-// acceptedFlags returns the flags that px accepts when the user types a command's name, which may be an old spelling.
+// acceptedFlags returns the flags that px accepts when the user types a command's name.
 func acceptedFlags(name string) ([]string, error) {
 	app, typed := newApp(), strings.Fields(cmdline.Spelling(name))
 	args, err := cmdline.FlagsFirst(app, typed)
@@ -65,110 +60,32 @@ func flagTable(t *testing.T) string {
 	return table.String()
 }
 
-// TestReleasedFlagsAreAccepted requires the commands, flags and variables of every release. With -update, it first
-// writes the table of the newest release from the current code, if that table is missing.
+// TestReleasedFlagsAreAccepted requires the commands, flags and variables of the newest release. With -update, it first
+// writes that release's table from the current code, if the table is missing.
 func TestReleasedFlagsAreAccepted(t *testing.T) {
 	testlevel.Sequential(t)
 	t.Parallel()
-	all := released.All()
-	for _, release := range testlevel.Size(t, all[len(all)-1:], all) {
-		path := filepath.Join("testdata", release.Commit+"-flags.txt")
-		if _, err := os.Stat(path); err != nil && *updateReferences && release == released.Newest() {
-			if err := os.WriteFile(path, []byte(flagTable(t)), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		table, err := os.ReadFile(path)
-		if err != nil {
+	path := filepath.Join("testdata", released.Newest().Commit+"-flags.txt")
+	if _, err := os.Stat(path); err != nil && *updateReferences {
+		if err := os.WriteFile(path, []byte(flagTable(t)), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		for line := range strings.Lines(string(table)) {
-			name, flags, _ := strings.Cut(line, ":")
-			accepted, err := acceptedFlags(name)
-			if err != nil {
-				t.Errorf("px %s of release %s is missing: %v", name, release.Number, err)
-				continue
-			}
-			for flag := range strings.FieldsSeq(flags) {
-				if !slices.Contains(accepted, flag) {
-					t.Errorf("px %s must accept %s, as in release %s", name, flag, release.Number)
-				}
-			}
-		}
 	}
-}
-
-// TestOldWordingsMatchTheirCalls guards the tables that are keyed by the current text. A message that is reworded only
-// at its call would lose the wording that scripts read.
-func TestOldWordingsMatchTheirCalls(t *testing.T) {
-	t.Parallel()
-	for function, table := range map[string]map[string]string{
-		"outputText":   oldSpellingOutput,
-		"terminalText": scriptOutput,
-	} {
-		direct, indirect := textsPassedTo(t, function)
-		for _, s := range setting.All() { // px room passes these.
-			indirect = append(indirect, s.Label)
-			for _, choice := range s.Choices {
-				indirect = append(indirect, choice.Shown)
-			}
-		}
-		for _, text := range direct {
-			if table[text] == "" {
-				t.Errorf("%s is called with %q, which its table lacks", function, text)
-			}
-		}
-		for text := range table {
-			if !slices.Contains(direct, text) && !slices.Contains(indirect, text) {
-				t.Errorf("%s is never called with %q; change the key in its table together with the message", function, text)
-			}
-		}
+	table, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-// textsPassedTo returns the string literals that are the last argument of a function of this package. If a file
-// passes it a variable, or passes the function itself as an argument, indirect has all string literals of that file.
-func textsPassedTo(t *testing.T, function string) (direct, indirect []string) {
-	t.Helper()
-	literal := func(node ast.Node) (string, bool) {
-		l, ok := node.(*ast.BasicLit)
-		if !ok {
-			return "", false
-		}
-		text, err := strconv.Unquote(l.Value)
-		return text, err == nil
-	}
-	paths, _ := filepath.Glob("*.go") // The pattern is valid.
-	for _, path := range paths {
-		if strings.HasSuffix(path, "_test.go") {
+	for line := range strings.Lines(string(table)) {
+		name, flags, _ := strings.Cut(line, ":")
+		accepted, err := acceptedFlags(name)
+		if err != nil {
+			t.Errorf("px %s is missing: %v", name, err)
 			continue
 		}
-		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var all []string
-		passesVariable := false
-		for node := range ast.Preorder(file) {
-			if text, ok := literal(node); ok {
-				all = append(all, text)
+		for flag := range strings.FieldsSeq(flags) {
+			if !slices.Contains(accepted, flag) {
+				t.Errorf("px %s must accept %s", name, flag)
 			}
-			call, ok := node.(*ast.CallExpr)
-			if ok && slices.ContainsFunc(call.Args, func(arg ast.Expr) bool { return fmt.Sprint(arg) == function }) {
-				passesVariable = true
-			}
-			if !ok || fmt.Sprint(call.Fun) != function {
-				continue
-			}
-			if text, ok := literal(call.Args[len(call.Args)-1]); ok {
-				direct = append(direct, text)
-			} else {
-				passesVariable = true
-			}
-		}
-		if passesVariable {
-			indirect = append(indirect, all...)
 		}
 	}
-	return direct, indirect
 }

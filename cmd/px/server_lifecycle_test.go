@@ -9,12 +9,12 @@ import (
 
 func TestRestartCommandHasNoPasswords(t *testing.T) {
 	t.Setenv("PX_SECRET", "hunter2")
-	t.Setenv("PX_TALK_RATE", "7")
+	t.Setenv("PX_RATE_LIMIT", "7")
 	var got string
 	app := newApp()
 	app.Command("shard").Before = nil
 	app.Command("shard").Action = func(c *cli.Context) error { got = commandLine(c, storeConfig(c).StoreLocation()); return nil }
-	args := "px shard --name s1 --data /d --no-fence-kill --join a:1 --join b:1 --join pxjoin_hunter2 --log nats://hunter2@n1,u:hunter2@n2 --nats-monitor http://u:hunter2@n1:8222"
+	args := "px shard --name s1 --data /d --no-fence-kill --join a:1 --join b:1 --join pxjoin_hunter2 --store nats://hunter2@n1,u:hunter2@n2 --nats-monitor http://u:hunter2@n1:8222"
 	if err := app.Run(strings.Fields(args)); err != nil {
 		t.Fatal(err)
 	}

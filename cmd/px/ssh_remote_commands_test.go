@@ -50,7 +50,7 @@ func TestRemoteCommandsAreIsolatedFromProcess(t *testing.T) {
 		{"", "", 1, "", "px: this chat server"},
 		{"sned ci", "", 1, "", "did you mean send?"},
 		{"send --env-file /etc/px.conf ci hi", "", 2, "", "unknown flag --env-file"},
-		{"send --answer 1 ci old", "", 0, "", ""},
+		{"send --reply-to 1 ci old", "", 0, "", ""},
 		{"send --reply-to 1 ci new", "", 0, "", ""},
 		{"send ci --here @here", "", 0, "", "@here requires an account"},
 		{"help", "", 0, "send ROOM", ""},

@@ -184,12 +184,8 @@ func changeRequirement(c *cli.Context, next *accounts.Requirement) error {
 		if next.URL = cmp.Or(next.URL, clusterWebURL(c), current.URL); next.URL == "" {
 			return errors.New("cannot find out where users sign in, because no router with a --web-url responds; pass --web-url")
 		}
-		upgrade, err := version5Effects(c.Context, log)
-		if err != nil {
-			return err
-		}
 		value, result = next.Value(), "single sign-on is required every "+cmdline.ShortDuration(next.MaxAge)+"; users sign in at "+next.URL
-		effects = slices.Concat(firstRequirementEffects(names, *next), expiryEffects(names, *next), upgrade)
+		effects = slices.Concat(firstRequirementEffects(names, *next), expiryEffects(names, *next))
 	}
 	if len(effects) > 0 || c.Bool("dry-run") {
 		if err := cmdline.LogAndConfirm(c, "Continue?", effects...); err != nil {

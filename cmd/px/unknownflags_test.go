@@ -54,16 +54,15 @@ func TestLongEveryCommandRejectsUnknownFlagsInEveryPosition(t *testing.T) {
 func TestDoubleDashAndMissingFlagValues(t *testing.T) {
 	const usage = "usage error"
 	for line, want := range map[string]string{
-		"people out -- -eve":             "-eve",
-		"people -- out -eve":             "-eve",
-		"room general ban -- -eve":       "general -eve",
-		"react general 5 -- -1":          "general 5 -1",
-		"search general -- --json":       "general -- --json",
-		"edit general 5 -- so it goes":   "general 5 -- so it goes",
-		"people out eve --why -spam-":    "eve",
-		"people out eve --why":           usage,
-		"people out eve --why --dry-run": usage,
-		"room a b close --why":           usage,
+		"purge -- -eve":                "-eve",
+		"room general ban -- -eve":     "general -eve",
+		"react general 5 -- -1":        "general 5 -1",
+		"search general -- --json":     "general -- --json",
+		"edit general 5 -- so it goes": "general 5 -- so it goes",
+		"purge eve --reason -spam-":    "eve",
+		"purge eve --reason":           usage,
+		"purge eve --reason --dry-run": usage,
+		"room a b close --reason":      usage,
 	} {
 		args, err := parseOnly(t, strings.Fields(line)...)
 		got := strings.Join(args, " ")

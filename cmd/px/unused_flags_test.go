@@ -114,7 +114,7 @@ func TestOnlyTheCommandLineCausesWarnings(t *testing.T) {
 	for line, want := range map[string][]string{
 		"router --env-file " + config:                nil,
 		"router --rate-limit 6 --env-file " + config: {"rate-limit"},
-		"router --talk-rate 6":                       {"rate-limit"},
+		"router --rate-limit 6":                      {"rate-limit"},
 		"up --web-http off --acme=false":             nil,
 	} {
 		if got := unusedFlags(t, line); !slices.Equal(got, want) {

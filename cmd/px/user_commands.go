@@ -106,13 +106,6 @@ func userCommand() *cli.Command {
 				UsageText:   "px user undelete [OPTIONS] NAME\nexample: px user undelete ada",
 				Description: "Withdraws the request that the user made with px user delete. This command cannot restore an account that an operator has already deleted. " + requiresOwnKey,
 				Flags:       secretOnlyFlags(), Action: withAccountName(undeleteUser),
-			}, {
-				Name: "enable-accounts", Usage: "enable accounts in a cluster created by px's first release",
-				UsageText: "px user enable-accounts [OPTIONS]\nexample: px user enable-accounts --dry-run",
-				Description: "Enables accounts, room owners, bans and the default rate limits. Only a cluster created by px's first release needs this command, because newer clusters start with these features enabled. " +
-					"Upgrade all nodes and make a backup first: you can undo this command only by restoring a backup. " + requiresStorage,
-				Flags:  slices.Concat(cmdline.ConfirmFlags(), transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
-				Action: withoutArgs(enableAccounts),
 			},
 		},
 	}

@@ -1,5 +1,5 @@
 // Package profiletext has the keys and the format of the status, job title and time zone that users show to each
-// other. They are stored in the personal room, because older nodes would misread them in an account's entry.
+// other. They are stored in the personal room.
 package profiletext
 
 import (

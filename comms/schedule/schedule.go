@@ -243,8 +243,7 @@ func (e Entry) Change(req Request, newestCancelled int64) (Entry, error) {
 
 // Reminder returns the reminder with which the note comes back to its author. isWanted is false if it must be removed.
 //
-// An unsent message has a reminder for just after Grace. That returns the note even after a rollback to a release that
-// sends no scheduled messages.
+// An unsent message has a reminder for just after Grace. That returns the note even if no shard sends it.
 func (e Entry) Reminder(now time.Time) (reminder later.Entry, isWanted bool) {
 	reminder = later.Entry{Room: e.Notes, Seq: e.Seq, Sent: e.NoteTime, Due: e.Due + (Grace + clockSlack).Milliseconds()}
 	if e.Stage == Returned {

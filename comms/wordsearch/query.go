@@ -156,24 +156,7 @@ func (q Query) Request() comms.SearchRoom {
 		}
 		return request
 	}
-	// Shards and routers that predate word search use only Text. The longest word is probably the rarest.
-	longest := ""
-	for _, token := range splitTokens(q.Words.Terms) {
-		for _, word := range splitWords(token) {
-			if len(word) > len(longest) && !comms.IsBlank(word) {
-				longest = word
-			}
-		}
-	}
-	// Shards that ignore Link and File search for Text if Words has nothing else, so every match must contain it.
-	marker := ""
-	if q.Words.File {
-		marker = "[file]" // see comms.File.Content
-	} else if q.Words.Link {
-		marker = "://"
-	}
-	text := cmp.Or(longest, q.Words.Literal, marker, q.Words.Author, "*")
-	return comms.SearchRoom{Text: text, Words: q.Words, Since: since}
+	return comms.SearchRoom{Text: "*", Words: q.Words, Since: since} // Text is required, but Words replaces it.
 }
 
 // Matcher returns a function that reports whether a record matches the query. It is not safe for concurrent use.

@@ -115,16 +115,6 @@ func FuzzSearch(f *testing.F) {
 	})
 }
 
-// Shards before 0.6.0 ignore Link and File, and then search for Text as a substring.
-func TestOlderShardsFindLinksAndFiles(t *testing.T) {
-	file := comms.File{Name: "a.png", Size: 1}
-	for typed, content := range map[string]string{"has:link": "see https://example.org", "has:file": file.Content()} {
-		if text := Parse(typed, now).Request().Text; !comms.NewFinder(text).In(content) {
-			t.Errorf("%s searches for %q, which is not in %q", typed, text, content)
-		}
-	}
-}
-
 func TestWordsDoNotMatchTheReferenceOfAReply(t *testing.T) {
 	to := comms.Answer{User: "bob", Seq: 500}
 	reply := comms.Record{Content: to.Content("lunch"), Fields: to.Fields()}

@@ -119,8 +119,8 @@ func explainResponse(response *http.Response) error {
 	switch {
 	case status/100 == 3:
 		return fmt.Errorf("HTTP status %d: the server redirects to %.200q", status, response.Header.Get("Location"))
-	case status <= http.StatusNotFound: // Gateways of earlier releases return 403.
-		return fmt.Errorf("HTTP status %d: check the URL; its web gateway needs px 0.6.0 or later", status)
+	case status <= http.StatusNotFound:
+		return fmt.Errorf("HTTP status %d: check the URL, and that a proxy forwards /connect to the web gateway", status)
 	case isText && response.Body != nil:
 		text, _ := io.ReadAll(response.Body) // The library has buffered the start of the body.
 		return fmt.Errorf("HTTP status %d: %.200q", status, strings.TrimSpace(string(text)))

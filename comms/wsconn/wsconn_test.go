@@ -136,7 +136,7 @@ func TestConnIsAByteStreamWithDeadlines(t *testing.T) {
 func TestDialExplainsResponses(t *testing.T) {
 	for status, want := range map[int]string{
 		http.StatusFound:              `redirects to "/elsewhere"`,
-		http.StatusForbidden:          "needs px 0.6.0",
+		http.StatusForbidden:          "check the URL",
 		http.StatusServiceUnavailable: `503: "\x1bbusy"`,
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

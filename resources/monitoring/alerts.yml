@@ -26,7 +26,7 @@ groups:
       # A corrupt file makes storage operations fail, and failing storage makes files unreadable. Only the underlying
       # error in the fault's text tells the two apart.
       - record: px:store_failing
-        expr: px:known_fault{kind="failing"} unless on (job) px:fault{fault=~"(?s).*what is stored is damaged.*"}
+        expr: px:known_fault{kind="failing"} unless on (job) px:fault{fault=~"(?s).*stored( data)? is damaged.*"}
 
       - alert: PxRoomFilesReadOnly
         expr: max by (job, kind) (px:known_fault{kind="store-read-only"})

@@ -9,8 +9,8 @@ type Voters int
 // would stop all writes.
 const Default = 3
 
-// Reported returns the Voters for a number from another machine. Releases up to 0.7.0 report none, and a group that has
-// lost a voter is about to get another, so the result is at least Default.
+// Reported returns the Voters for a number from another machine. A group that has lost a voter is about to get
+// another, so the result is at least Default.
 func Reported(voters int) Voters { return Voters(max(voters, Default)) }
 
 // Majority returns how many replicas must store a write, or elect a leader. Any two majorities share a replica.

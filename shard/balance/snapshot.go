@@ -86,7 +86,7 @@ func (s *Snapshot) addShard(m comms.MemberStatus, table *membership.Table) error
 	case m.Cut || m.Stuck || m.MissingReplicas > 0:
 		return fmt.Errorf("the storage of shard %s is failing or lacks a replica; see px status", m.Name)
 	case i < 0 || shards[i].Load == nil:
-		return fmt.Errorf("shard %s or the router runs an older version of px; upgrade all nodes", m.Name)
+		return fmt.Errorf("shard %s has not reported its load; try again", m.Name)
 	}
 	for _, held := range shards[i].Held {
 		if owner, ok := table.Owner(held.Partition); !ok || owner.Boot != m.Boot {

@@ -26,7 +26,7 @@ func TestObserveRejectsAnUnsettledCluster(t *testing.T) {
 		"s2 is not responding": func(r *comms.StatusReport) { r.Members[1].Unknown = true },
 		"s2 is failing":        func(r *comms.StatusReport) { r.Members[1].Cut = true },
 		"lacks a replica":      func(r *comms.StatusReport) { r.Members[1].MissingReplicas = 1 },
-		"older version":        func(r *comms.StatusReport) { r.Activity.Shards[1].Load = nil },
+		"has not reported":     func(r *comms.StatusReport) { r.Activity.Shards[1].Load = nil },
 		"still moving":         func(r *comms.StatusReport) { r.Activity.Shards[1].Held = r.Activity.Shards[0].Held },
 		"no active shard":      func(r *comms.StatusReport) { r.Members = nil },
 	} {

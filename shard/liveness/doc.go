@@ -10,8 +10,7 @@
 // The registry has three other uses. It keeps node names unique (Monitor.Register), shows whether a node uses the same
 // storage (same_storage_check.go), and carries requests for partitions between shards that cannot reach each other
 // (wanted_partitions.go). In a large cluster, most heartbeats do not read it (registry_reads.go). Every heartbeat does
-// while gossip and the registry disagree about a node, while a shard requests a partition, or while a node runs release
-// 0.3.0 or earlier.
+// while gossip and the registry disagree about a node, or while a shard requests a partition.
 //
 // The package starts no goroutines. The caller runs Monitor.Run.
 package liveness

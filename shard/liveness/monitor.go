@@ -101,12 +101,17 @@ func NewMonitor(log roomlog.Registry, p roomlog.Process, opts Options) *Monitor 
 }
 
 // Register adds this process to the heartbeat registry once no other live process has its name. It waits up to 5 s for
-// that, and then returns an error that identifies the other process. It waits up to storageStartTimeout for
-// unresponsive storage, whose servers may be starting at the same time.
+// that, and then returns an error that identifies the other process.
 func (c *Monitor) Register(ctx context.Context) error {
+	return c.AwaitStorage(ctx, func() error { return c.register(ctx) })
+}
+
+// AwaitStorage repeats a step of a node's start for up to storageStartTimeout while storage does not respond, because
+// its servers may be starting at the same time.
+func (c *Monitor) AwaitStorage(ctx context.Context, step func() error) error {
 	waiting := roomlog.NewOutage(c.logger, "waiting for storage", "")
 	for deadline := time.Now().Add(storageStartTimeout); ; {
-		err := c.register(ctx)
+		err := step()
 		if !errors.Is(err, roomlog.ErrNoAnswer) || time.Now().After(deadline) {
 			return err
 		}

@@ -54,28 +54,24 @@ func TestRegistryReadsGrowLinearly(t *testing.T) {
 }
 
 func TestRequestReachesLargeClusterAtOnce(t *testing.T) {
-	for name, version := range map[string]int{"this release": roomlog.NewestVersion, "an earlier release": roomlog.VersionCuts} {
-		withCluster(t, func(t *testing.T, w *testCluster) {
-			requester := w.newNode("requester")
-			requester.monitor.self.Version = version
-			requester.registry.dropNotify = version < roomlog.Version4
-			requester.run(t)
-			nodes := w.startMany(64)
-			sees := func(n *node) bool {
-				return n.monitor.IsBeating(requester.self.Boot) && slices.ContainsFunc(n.monitor.Entries(), func(e roomlog.Entry) bool { return len(e.Wants) > 0 })
-			}
-			time.Sleep(HeartbeatInterval / 5) // offset from the heartbeats of the other nodes
-			requester.monitor.Wants().Add(7)
-			time.Sleep(2*HeartbeatInterval + time.Millisecond)
-			if i := slices.IndexFunc(nodes, func(n *node) bool { return !sees(n) }); i >= 0 {
-				t.Errorf("%s: node %d does not see the request after two heartbeats", name, i)
-			}
-			time.Sleep(wantTTL + HeartbeatInterval)
-			if i := slices.IndexFunc(nodes, sees); i >= 0 {
-				t.Errorf("%s: node %d still sees the expired request", name, i)
-			}
-		})
-	}
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		requester := w.newNode("requester")
+		requester.run(t)
+		nodes := w.startMany(64)
+		sees := func(n *node) bool {
+			return n.monitor.IsBeating(requester.self.Boot) && slices.ContainsFunc(n.monitor.Entries(), func(e roomlog.Entry) bool { return len(e.Wants) > 0 })
+		}
+		time.Sleep(HeartbeatInterval / 5) // offset from the heartbeats of the other nodes
+		requester.monitor.Wants().Add(7)
+		time.Sleep(2*HeartbeatInterval + time.Millisecond)
+		if i := slices.IndexFunc(nodes, func(n *node) bool { return !sees(n) }); i >= 0 {
+			t.Errorf("node %d does not see the request after two heartbeats", i)
+		}
+		time.Sleep(wantTTL + HeartbeatInterval)
+		if i := slices.IndexFunc(nodes, sees); i >= 0 {
+			t.Errorf("node %d still sees the expired request", i)
+		}
+	})
 }
 
 // A counter that differs from a read of long ago does not show that the process is still alive.

@@ -143,7 +143,6 @@ type faultyRegistry struct {
 	beatTime atomic.Int64 // how long each heartbeat takes
 	hangs    atomic.Bool  // Entries returns only when its context ends
 
-	dropNotify  bool // Notify does nothing, as in earlier releases
 	entriesRead *atomic.Int64
 }
 
@@ -190,13 +189,6 @@ func (s *faultyRegistry) Renew(ctx context.Context, boot string) (uint64, error)
 	}
 	s.entriesRead.Add(2) // the node's own entry, and the notice
 	return s.Log.Renew(ctx, boot)
-}
-
-func (s *faultyRegistry) Notify(ctx context.Context) error {
-	if s.dropNotify {
-		return nil
-	}
-	return s.Log.Notify(ctx)
 }
 
 // freeze blocks until the channel in frozen, if any, is closed.

@@ -30,7 +30,7 @@ type Peers interface {
 	Yield(ctx context.Context, addr string, partition int) (answer string, err error)
 	// Offer asks whether the shard at addr would take partition.
 	Offer(ctx context.Context, addr string, partition int, draining bool) (bool, error)
-	// HeartbeatGap returns the result of Manager.HeartbeatGap at addr, or 0 from releases up to 0.8.0.
+	// HeartbeatGap returns the result of Manager.HeartbeatGap at addr.
 	HeartbeatGap(ctx context.Context, addr string) (time.Duration, error)
 }
 

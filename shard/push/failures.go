@@ -98,7 +98,7 @@ func unreachableFailure(host string, cause error) *Failure {
 	if _, is := errors.AsType[*tls.CertificateVerificationError](cause); is {
 		f.Reason = "the server's TLS certificate is not trusted"
 	} else if _, is := errors.AsType[*net.AddrError](cause); is {
-		f.Reason = "the server has a private address that --phones does not allow"
+		f.Reason = "the server has a private address that --push-host does not allow"
 	}
 	return f
 }

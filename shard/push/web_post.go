@@ -124,7 +124,7 @@ func (p *WebPoster) send(request *http.Request) *Failure {
 	switch {
 	case err != nil:
 		failure := unreachableFailure(host, err)
-		failure.Reason = strings.Replace(failure.Reason, "--phones", "--web-push-host", 1)
+		failure.Reason = strings.Replace(failure.Reason, "--push-host", "--web-push-host", 1)
 		return failure
 	case !a.retryAt.IsZero():
 		failure := pausedFailure(host, a)

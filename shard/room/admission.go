@@ -88,7 +88,7 @@ func (r *Room) Admit(a Admission, answer func(error)) {
 const historyWarning = "; this external user can read the room's whole history"
 
 // externalRoleContent returns the content of a record that changes an external user's role in a private room. words
-// describes the change, with {} for the user. The warning is part of that text, so that older clients display it too.
+// describes the change, with {} for the user. The warning is part of that text, so that every client displays it.
 // The record also sets roomlog.FactAdmitted, so that a pending admission cannot undo an owner's decision.
 func externalRoleContent(change roomlog.RoleChange, words string) string {
 	if change.Role == comms.RoleMember {

@@ -119,23 +119,3 @@ func TestHereAndEveryoneShareTheLimit(t *testing.T) {
 		}
 	}
 }
-
-func TestRetryThroughOlderNodeThatDropsFieldsIsDuplicate(t *testing.T) {
-	for _, base := range []comms.Fields{"", comms.Answer{Seq: 1}.Fields()} {
-		all := []comms.Fields{base, base.WithHere(), base.WithEveryone(), base.WithHere().WithEveryone().WithInThread()}
-		record := func(fields comms.Fields) roomlog.Record {
-			return joinMessage(hereRecord("mia", "1"), "ada #1: @here @channel hi", fields)
-		}
-		for _, first := range all {
-			r := newHereRoom(5)
-			r.commit(nil, record(first))
-			for _, retry := range all {
-				var effects Effects
-				r.Submit(&effects, r.people["mia"], record(retry), Attempt{Again: true}, 0)
-				if len(effects) != 1 || effects[0].Type != Duplicate {
-					t.Errorf("retrying %q as %q: %+v", first, retry, effects)
-				}
-			}
-		}
-	}
-}

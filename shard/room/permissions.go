@@ -177,7 +177,6 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	case isEnd && !f.canExpire(ends):
 		return &comms.Error{Code: comms.CodeBadField, Message: "only bans and mutes can expire, and " + ends + " is neither banned nor muted"}
 	case isRole && fact.Value == comms.RoleMuted && comms.IsPrivate(room):
-		// Shards of older versions would treat a muted user as a non-member, and hide the private room from that user.
 		return &comms.Error{Code: comms.CodeBadField, Message: "users cannot be muted in a private room; to remove a user from the room, ban the user"}
 	case RequiresAccount(room, fact) && !targetRegistered && comms.IsPrivate(room):
 		return NotRegistered(user)

@@ -13,8 +13,8 @@ import (
 // userStatus is a user's role in a room and, independently, the user's sanctions.
 //
 // It is stored in three settings, which one record sets together. comms.FactRole has the value that is in effect: a
-// ban, else a mute, else the role. comms.FactUntil has the end of that ban or mute. Clients and older shards read only
-// these two, so they enforce the sanction. comms.FactStatus has the rest.
+// ban, else a mute, else the role. comms.FactUntil has the end of that ban or mute. Most clients read only
+// these two. comms.FactStatus has the rest.
 type userStatus struct {
 	role      string // comms.RoleOwner, comms.RoleMember or ""
 	delegated bool   // the owner role was granted by a user with the operator role, directly or through other owners

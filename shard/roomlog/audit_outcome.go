@@ -13,8 +13,7 @@ const (
 	OutcomeNone    Outcome = "none" // rejected, failed or without effect
 )
 
-// Label returns the text of an action's audit record. The text includes the outcome, because shards that run an older
-// version of px list every audit record, and show only its text.
+// Label returns the text of an action's audit record. The text includes the outcome.
 func (o Outcome) Label(action string) string {
 	switch o {
 	case OutcomePending:
@@ -26,7 +25,6 @@ func (o Outcome) Label(action string) string {
 }
 
 // NoteContent returns the Content of the KindName record that audits an action in a room. id identifies the action.
-// It is "" if the action was reported by a shard that runs an older version of px.
 func NoteContent(act comms.Act, id string, outcome Outcome) string {
 	var fields comms.Fields
 	if id != "" {

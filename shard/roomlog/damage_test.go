@@ -15,7 +15,7 @@ func TestDamageIsAFaultUntilTheReadSucceeds(t *testing.T) {
 		repeat := func(context.Context) error { return result }
 		d.Observe(1, ErrRefused, repeat)
 		d.Observe(2, result, repeat)
-		const want = "partition 2 has unreadable records: what is stored is damaged: room (private room) lacks records 3 to 5"
+		const want = "partition 2 has unreadable records: stored data is damaged: room (private room) lacks records 3 to 5"
 		for _, result = range []error{result, ErrNoAnswer} {
 			time.Sleep(damageRecheckInterval)
 			if faults := d.Faults(t.Context(), ""); len(faults) != 1 || !strings.HasPrefix(faults[0].What, want) {

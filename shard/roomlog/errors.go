@@ -11,19 +11,19 @@ var (
 	// ErrFenced means that the writer's epoch is no longer current. Nothing was stored.
 	ErrFenced = errors.New("fenced: the partition has another owner")
 	// ErrRefused means that nothing was stored (disk full, busy, too large). The write may be retried.
-	ErrRefused = errors.New("refused by the room log")
+	ErrRefused = errors.New("storage rejected the request")
 	// ErrUnknown means that the write may or may not have been stored. The owner must acquire the partition again and
 	// read the room heads before it assigns sequences or replies.
-	ErrUnknown = errors.New("the room log did not answer: outcome unknown")
+	ErrUnknown = errors.New("a write is unconfirmed")
 	// ErrNoAnswer accompanies ErrRefused or ErrUnknown if storage was unreachable or timed out. It may recover later.
-	ErrNoAnswer = errors.New("no answer in time")
+	ErrNoAnswer = errors.New("storage did not respond in time")
 	// ErrLostTail accompanies ErrRefused if the log has lost acknowledged records, so that rooms end earlier than
 	// their owner expects. The owner must acquire the partition again, to give new records a different epoch from the
 	// lost ones, and reload its rooms.
-	ErrLostTail = errors.New("the room log has lost its end")
+	ErrLostTail = errors.New("storage has lost its newest records")
 
 	// ErrDamaged means that a partition's data is unreadable until an operator repairs it. Retrying does not help.
-	ErrDamaged = errors.New("what is stored is damaged")
+	ErrDamaged = errors.New("stored data is damaged")
 
 	ErrConflict   = errors.New("the owner record has changed")                    // Acquire lost a race with another shard
 	ErrNoRoom     = errors.New("no such room")                                    // returned by Head, Read and ReadBack

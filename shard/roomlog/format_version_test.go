@@ -1,42 +1,54 @@
 package roomlog_test
 
 import (
+	"errors"
 	"testing"
+	"testing/synctest"
 
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// Earlier releases would delete the wrong messages in a truncated room.
-func TestTruncationRequiresSupportOnAllNodes(t *testing.T) {
+func TestAccountsAreNeverTruncated(t *testing.T) {
+	if err := roomlog.CheckCut(accounts.Room); !errors.Is(err, roomlog.ErrRefused) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestUpgradeRequiresSupportedReleases(t *testing.T) {
+	running := roomlog.ThisProcess()
 	for name, c := range map[string]struct {
-		stored, member int // versions of the store and of the node
-		room           string
-		want           int // resulting version; 0 if refused
+		stored       int
+		node         roomlog.Process
+		isRefused    bool
+		want         int
+		isRegistered bool
 	}{
-		"a new cluster":                  {roomlog.VersionFacts, roomlog.VersionCuts, "go", roomlog.VersionCuts},
-		"again":                          {roomlog.VersionCuts, roomlog.VersionCuts, "go", roomlog.VersionCuts},
-		"an earlier member":              {roomlog.VersionFacts, roomlog.VersionFacts, "go", 0},
-		"a store of the first release":   {roomlog.VersionFirst, roomlog.VersionCuts, "go", 0},
-		"the room with people's names":   {roomlog.VersionFacts, roomlog.VersionCuts, accounts.Room, 0},
-		"a program of a version to come": {roomlog.NewestVersion + 1, roomlog.NewestVersion + 1, "go", roomlog.NewestVersion + 1},
+		"0.11.0 runs":        {roomlog.VersionFirst, roomlog.Process{OS: running, RequestsClaim: true}, false, roomlog.Version4, true},
+		"0.10.0 runs":        {roomlog.VersionFacts, roomlog.Process{OS: running}, true, roomlog.VersionFacts, true},
+		"0.10.0 is silent":   {roomlog.VersionFacts, roomlog.Process{}, false, roomlog.Version4, false},
+		"nothing to upgrade": {roomlog.Version6, roomlog.Process{RequestsClaim: true}, false, roomlog.Version6, true},
 	} {
-		log, ctx := memlog.NewStore().Open(), t.Context()
-		if err := log.SetVersion(ctx, c.stored); err != nil {
-			t.Fatal(err)
+		if known, _ := roomlog.ProcessGone(c.node.OS); !known && c.isRefused {
+			continue // This system cannot tell that a process runs.
 		}
-		if err := log.Register(ctx, roomlog.Process{Name: "s1", Boot: "1", Role: "shard", OS: roomlog.ThisProcess(), Version: c.member}); err != nil {
-			t.Fatal(err)
-		}
-		err := roomlog.AllowCuts(ctx, log, c.room)
-		got, versionErr := log.Version(ctx)
-		want := c.want
-		if want == 0 {
-			want = c.stored
-		}
-		if (err != nil) != (c.want == 0) || versionErr != nil || got != want {
-			t.Errorf("%s: %v; the store has version %d, %v; want %d", name, err, got, versionErr, want)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			log, ctx := memlog.NewStore().Open(), t.Context()
+			c.node.Name, c.node.Boot, c.node.Role = "s1", "1", "shard"
+			if err := errors.Join(log.SetVersion(ctx, c.stored), log.Register(ctx, c.node)); err != nil {
+				t.Fatal(err)
+			}
+			err := roomlog.RequireVersion(ctx, log, roomlog.Version4)
+			if _, isTooOld := errors.AsType[roomlog.TooOldError](err); isTooOld != c.isRefused || err != nil && !isTooOld {
+				t.Errorf("%s: got %v", name, err)
+			}
+			if got, err := log.Version(ctx); got != c.want {
+				t.Errorf("%s: got version %d, %v; want %d", name, got, err, c.want)
+			}
+			if entries, err := log.Entries(ctx); len(entries) == 1 != c.isRegistered {
+				t.Errorf("%s: the registry has %v, %v", name, entries, err)
+			}
+		})
 	}
 }

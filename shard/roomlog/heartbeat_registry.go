@@ -16,11 +16,13 @@ type Process struct {
 	OS     OSProcess `json:"os"`
 	Alone  bool      `json:"alone"` // the OS process runs only shards, so it may be killed
 
-	// Version is the newest storage format that the node supports; 0 means VersionFirst.
+	// Release is the node's comms.Release. It is empty up to 0.12.0.
+	Release string `json:"release,omitempty"`
+	// Version is the newest storage format that the node supports.
 	Version int `json:"version,omitempty"`
 	// Bucket is the node's --s3-url.
 	Bucket string `json:"bucket,omitempty"`
-	// RequestsClaim is set by nodes that request renewals of the claim in the bucket. Others rely on frequent ones.
+	// RequestsClaim is set by all supported releases; see IsTooOld.
 	RequestsClaim bool `json:"requests_claim,omitempty"`
 }
 

@@ -22,10 +22,10 @@ func OpenVersion(version int, forImport bool) (int, error) {
 	return version - Importing, nil
 }
 
-// NewVersion returns the version for a newly created log.
+// NewVersion returns the version for a newly created log. An import changes it to that of the export.
 func NewVersion(forImport bool) int {
 	if forImport {
 		return VersionFacts + Importing
 	}
-	return VersionFacts
+	return Version4
 }

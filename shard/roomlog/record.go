@@ -23,7 +23,7 @@ type Record struct {
 	Seq     uint64 // 1, 2, 3 ... within the room, across all kinds; creation is 0
 	Epoch   uint64 // ownership epoch of the writer; set by Append
 	Kind    Kind
-	Own     bool   `json:",omitempty"` // the author was authenticated; requires VersionFacts
+	Own     bool   `json:",omitempty"` // the author was authenticated
 	User    string // author
 	ID      string // client message id
 	Time    int64  // partition owner's clock, Unix milliseconds

@@ -17,8 +17,7 @@ type RoleChange struct {
 	Until  string // when the sanction ends (comms.FactUntil)
 }
 
-// Content returns the Content of the KindSet record that stores the change. Older versions of px that read the record
-// apply only the role (comms.FactRole).
+// Content returns the Content of the KindSet record that stores the change.
 func (c RoleChange) Content(description string) string {
 	fields := comms.Fact{Key: comms.FactRole + c.User, Value: c.Role}.Fields()
 	if c.Status != "" {

@@ -31,7 +31,7 @@ type Log interface {
 
 	// Identity returns the log's permanent ID. All nodes of a cluster must see the same one.
 	Identity() string
-	// Version returns the storage format version. A newly created log has version VersionFacts.
+	// Version returns the storage format version. A newly created log has Version4.
 	Version(ctx context.Context) (int, error)
 	// SetVersion changes the storage format version. Programs that do not support it can no longer open the log, but
 	// those that already have it open continue.
@@ -101,7 +101,7 @@ type Writer interface {
 	// Cut truncates a room by removing its records with sequences below before. It always keeps the newest record,
 	// from which numbering continues, as well as the creation record, topic and facts. Removed records are no longer
 	// readable, and the next Erase frees their space. Cut works in steps, so that appends wait about 20 ms at most,
-	// and resumes if called again after an error. It fails if AllowCuts does.
+	// and resumes if called again after an error. It fails if CheckCut does.
 	Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) error
 	// Erase overwrites the former text of replaced records on disk, so that it cannot be recovered. It also erases
 	// closed rooms: Record.WithoutText and FactsAfterErase define what remains, their topics become empty, and

@@ -121,7 +121,7 @@ func (s *Scheduler) Reread(partition int) { s.partitions[partition].readAt.Store
 func (s *Scheduler) Run(ctx context.Context) {
 	defer s.senders.Wait()
 	for ctxtime.Tick(ctx, time.Second) == nil {
-		if !s.opts.Accounts.Enabled() || s.opts.DoubtsClock() {
+		if s.opts.DoubtsClock() {
 			continue
 		}
 		s.noticeChanges()

@@ -10,7 +10,7 @@ import (
 // Command is a slash command. CommandGroups defines them all.
 type Command struct {
 	Name  string   // command name without the slash
-	Also  []string // aliases, including every name that an earlier release used
+	Also  []string // aliases
 	Args  string   // argument synopsis for the help
 	Does  string   // description for the help
 	Needs Need     // precondition for running the command

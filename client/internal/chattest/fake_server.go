@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // BlockedUser is the only name that the directory of a Server omits.
@@ -43,7 +45,7 @@ type Server struct {
 	Mute          bool              // registrations succeed but get no response
 	Full          bool              // messages are silently not stored
 	SearchTime    time.Duration     // how long each page of a search takes
-	IgnoresAlso   bool              // a search covers only one room, as on servers before 0.6.0
+	IgnoresAlso   bool              // a search covers only one room, as if each had its own shard
 	Searches      int               // number of search requests
 	Pages         int               // number of history requests received before a personal room was joined
 	Open          []*comms.Conn     // all connections, including closed ones
@@ -212,8 +214,8 @@ func (f *Server) respond(c comms.Command) []comms.Event {
 			}
 		}
 		return []comms.Event{list}
-	case comms.ListUnread: // as on servers before 0.6.0
-		return []comms.Event{comms.Error{Code: comms.CodeUnknownType, Message: "unknown type", Room: c.Room, Tag: c.Tag}}
+	case comms.ListUnread:
+		return []comms.Event{f.unread(c)}
 	case comms.SearchRoom:
 		time.Sleep(f.SearchTime)
 		return []comms.Event{f.search(c)}
@@ -304,6 +306,24 @@ func (f *Server) History(c comms.History) comms.HistoryPage {
 	return p
 }
 
+// unread answers for the records of the history. One addresses the user if a highlight word is its number.
+func (f *Server) unread(c comms.ListUnread) comms.UnreadList {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	list := comms.UnreadList{Room: c.Room, Tag: c.Tag}
+	for _, q := range c.Rooms {
+		found := comms.RoomUnread{Room: q.Room, To: f.Past, Head: f.Past, News: q.Ranges.Common(comms.Spans{{1, f.Past}})}
+		for _, word := range c.Words {
+			if seq, err := strconv.ParseUint(word, 10, 64); err == nil && found.News.Overlaps(seq, seq) {
+				item := comms.UnreadItem{Seq: seq, Message: seq, Reason: comms.ReasonMention, User: "bob", Text: "message " + word}
+				found.Items = append(found.Items, item)
+			}
+		}
+		list.Rooms = append(list.Rooms, found)
+	}
+	return list
+}
+
 // search answers a search request. Unlike a shard, it applies the limit to each room separately.
 func (f *Server) search(c comms.SearchRoom) comms.Event {
 	f.Mu.Lock()
@@ -333,7 +353,7 @@ func (f *Server) searchRoom(c comms.SearchRoom) comms.SearchPage {
 	h := f.History(comms.History{Room: c.Room, Before: c.Before, Limit: 100})
 	for _, r := range slices.Backward(h.Records) {
 		p.From, p.Time = r.Seq, r.Time
-		if comms.NewFinder(c.Text).In(r.Content) {
+		if wordsearch.NewFilter(c.Text, c.Words).Matches(r) {
 			p.Records = append(p.Records, r)
 		}
 		if len(p.Records) == c.Limit {

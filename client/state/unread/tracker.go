@@ -109,14 +109,13 @@ func (t *Tracker) SamePosition(other *Tracker) bool {
 // Saved is what a client keeps of a Tracker across restarts.
 type Saved struct {
 	comms.Mark
-	Calls  comms.Spans // the part of Unseen that is known to address the user; Restore ignores it
 	Before comms.Spans // like Unseen, for messages from before the user joined
 	Epoch  uint64      // see Tracker.Kept
 }
 
 // Saved returns the state to keep.
 func (t *Tracker) Saved() Saved {
-	saved := Saved{Mark: t.Mark(), Calls: t.itemSeqs(anyItem).Common(comms.Spans{{1, t.read}}), Before: t.before}
+	saved := Saved{Mark: t.Mark(), Before: t.before}
 	if t.read > 0 {
 		saved.Epoch = cmp.Or(t.kept.Epoch, t.epoch)
 	}

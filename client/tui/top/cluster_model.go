@@ -40,7 +40,7 @@ type model struct {
 	events []event           // newest first
 	rooms  map[string]int    // the combined results of Options.Rooms
 
-	printed     bool // the page goes to standard output; see printedWords
+	printed     bool // the page goes to standard output
 	hasMeasured bool // see Options.Window
 }
 

@@ -70,7 +70,7 @@ func TestWhyARoomIsSlow(t *testing.T) {
 		"Nothing is slow: messages are stored in <1ms": func(report) {},
 		"No shard serves this room":                    func(r report) { general(r).Shard = "" },
 		"Shard s2 is not responding":                   func(r report) { memberIn(r, "s2").Unknown = true },
-		"s2 runs an older px":                          func(r report) { r.Activity.Shards = nil },
+		"s2 has not reported":                          func(r report) { r.Activity.Shards = nil },
 		"The room is empty":                            func(r report) { general(r).Closed = true },
 		"rejects writes from s2":                       func(r report) { general(r).Flow.Refused = 6 },
 		"not responded for 2.5s, with 3 messages":      func(r report) { general(r).Waiting, general(r).Waited = 3, 2500*time.Millisecond },

@@ -148,12 +148,13 @@ func (m *node) applyPins() {
 // accountsFault returns the health problem (a comms.Fault, shown in the node's status) for an error in reading the
 // accounts, or nil if err is nil.
 func (m *node) accountsFault(err error) []comms.Fault {
-	what := "changes of names are not known"
+	effect := "blocks and other account changes are delayed"
 	switch {
 	case err == nil:
 		return nil
 	case !m.accounts.Loaded():
-		what = "nobody can use a name"
+		effect = "users cannot log in"
 	}
-	return []comms.Fault{{What: what + ", since the names cannot be read: " + err.Error(), Remedy: "fix the storage; px then recovers automatically"}}
+	what := "the accounts cannot be read, so " + effect + ": " + err.Error()
+	return []comms.Fault{{What: what, Remedy: "fix the storage; px then recovers automatically"}}
 }

@@ -61,8 +61,7 @@ type Config struct {
 	MigratesFrom string
 
 	// RateLimit is how many messages per second a user may send in a room. A burst may contain BurstSeconds seconds'
-	// worth of messages. A negative value disables it. 0 selects the default, or no limit in a cluster created by the
-	// first release.
+	// worth of messages. A negative value disables it. 0 selects the default.
 	RateLimit int
 	// PresenceLimit is a number of users. Once a room has that many, its clients no longer receive the full list of
 	// names. A negative value disables it. 0 selects the default, or no limit in a cluster created by the first
@@ -125,17 +124,12 @@ const (
 // DefaultPushDelay is the default of Config.PushDelay, the delay before a push notification.
 const DefaultPushDelay = time.Minute
 
-// limits returns the room limits, with defaults applied.
+// limits returns the room limits, with defaults applied. A negative value means no limit.
 func (c Config) limits() room.Limits {
-	limits := roomLimits(cmp.Or(c.RateLimit, DefaultRateLimit), cmp.Or(c.PresenceLimit, DefaultPresenceLimit))
-	limits.Retention = c.Retention
-	return limits
-}
-
-// roomLimits converts a Config.RateLimit and a Config.PresenceLimit to room limits. It applies no defaults: zero, like
-// a negative value, means no limit.
-func roomLimits(rateLimit, presenceLimit int) room.Limits {
-	return room.Limits{MessageRate: ratelimit.PerSecond(rateLimit, BurstSeconds*rateLimit), PresenceLimit: max(presenceLimit, 0)}
+	rate, presence := cmp.Or(c.RateLimit, DefaultRateLimit), cmp.Or(c.PresenceLimit, DefaultPresenceLimit)
+	return room.Limits{
+		MessageRate: ratelimit.PerSecond(rate, BurstSeconds*rate), PresenceLimit: max(presence, 0), Retention: c.Retention,
+	}
 }
 
 // NATS configures the connection to the NATS servers of Config.Log.

@@ -2,9 +2,6 @@ package app
 
 import (
 	"context"
-	"errors"
-	"strings"
-	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
@@ -37,24 +34,12 @@ func (c Config) fileOptions(log roomlog.Log, names *accountCache) router.FileOpt
 		return router.FileOptions{}
 	}
 	space := max(c.WithStorageDefaults(log).FileSpace, 0)
-	var upgraded atomic.Int64 // a version that the storage is known to have
 	prepare := func(ctx context.Context, size int64) error {
-		version := roomlog.Version4
-		if size > comms.MaxFileSize { // Raising the limit has set this version, but a partial restore can undo that.
-			version = roomlog.Version6
-		}
-		if upgraded.Load() >= int64(version) {
+		if size <= comms.MaxFileSize {
 			return nil
 		}
-		err := roomlog.RequireVersion(ctx, log, version)
-		if err == nil {
-			upgraded.Store(int64(version))
-		}
-		if errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer) {
-			why := strings.TrimPrefix(err.Error(), roomlog.ErrRefused.Error()+": ")
-			return &comms.Error{Code: comms.CodeNotAllowed, Message: "this cluster cannot store files yet: " + why}
-		}
-		return err
+		// Raising the limit has set this version, but a partial restore can undo that.
+		return roomlog.RequireVersion(ctx, log, roomlog.Version6)
 	}
 	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, MayPost: names.mayPost, Prepare: prepare}
 }

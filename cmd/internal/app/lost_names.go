@@ -22,7 +22,7 @@ import (
 func ReserveLostNames(ctx context.Context, log roomlog.Log) ([]string, error) {
 	directory := accounts.New()
 	err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), directory)
-	if err != nil || !directory.Enabled() {
+	if err != nil {
 		return nil, err
 	}
 	version, err := log.Version(ctx)

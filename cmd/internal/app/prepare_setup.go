@@ -57,10 +57,6 @@ func Operators(ctx context.Context, log roomlog.Log) ([]string, error) {
 
 // isUnused reports whether no node runs on the storage, and none has ever written to it.
 func isUnused(ctx context.Context, log roomlog.Log) (bool, error) {
-	version, err := log.Version(ctx)
-	if err != nil || version < roomlog.VersionFacts {
-		return false, err
-	}
 	for partition := range membership.Partitions {
 		if owner, err := log.Owner(ctx, partition); err != nil || owner.Epoch != 0 {
 			return false, err

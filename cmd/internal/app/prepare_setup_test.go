@@ -18,11 +18,10 @@ func TestPrepareSetup(t *testing.T) {
 		want        error
 		wantVersion int
 	}{
-		"new storage":                  {roomlog.VersionFacts, false, nil, roomlog.Version6},
-		"killed after the upgrade":     {roomlog.Version5, false, nil, roomlog.Version6},
-		"killed before the marker":     {roomlog.Version6, true, nil, roomlog.Version6},
-		"used storage":                 {roomlog.VersionFacts, true, accounts.ErrNotSetUp, roomlog.VersionFacts},
-		"storage of the first release": {roomlog.VersionFirst, false, accounts.ErrNotSetUp, roomlog.VersionFirst},
+		"new storage":              {roomlog.Version4, false, nil, roomlog.Version6},
+		"killed after the upgrade": {roomlog.Version5, false, nil, roomlog.Version6},
+		"killed before the marker": {roomlog.Version6, true, nil, roomlog.Version6},
+		"used storage":             {roomlog.Version4, true, accounts.ErrNotSetUp, roomlog.Version4},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()

@@ -13,10 +13,6 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// ErrNoAccounts is returned by Rekey for a backup from px's first release. The cluster's identity is stored with the
-// accounts, which such a backup does not have.
-var ErrNoAccounts = errors.New("the backup was made before accounts were enabled")
-
 // Rekeyed describes what Rekey has done.
 type Rekeyed struct {
 	Revoked     []string // users who had the operator role
@@ -33,9 +29,6 @@ func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secre
 	names := accounts.New()
 	if err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), names); err != nil {
 		return done, err
-	}
-	if !names.Enabled() {
-		return done, ErrNoAccounts
 	}
 	var records []roomlog.Record
 	add := func(did string, change comms.ChangeName) error {

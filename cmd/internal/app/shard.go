@@ -62,7 +62,7 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 		Monitor: m.liveness, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Accounts: m.accounts.Directory,
 		ChangeAccount: m.changeAccount, InviteMember: m.inviteMember, SendPush: m.requestPush, RequestStep: m.requestStep,
 		Push: poster, PushDelay: cmp.Or(cfg.PushDelay, DefaultPushDelay), Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom,
-		Health: m.health, Logger: m.logger, Limits: cfg.limits(), ExplicitLimits: roomLimits(cfg.RateLimit, cfg.PresenceLimit),
+		Health: m.health, Logger: m.logger, Limits: cfg.limits(),
 		WebPush:   webPoster,
 		Index:     searchindex.Options{Dir: cmp.Or(cfg.Data, os.TempDir()), DiskSpace: sqlitelog.DiskSpace},
 		Ownership: ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},

@@ -149,7 +149,7 @@ func (s nodeTLS) faults() (found []comms.Fault) {
 		return nil
 	}
 	if err := s.authorities.ReloadError(); err != nil {
-		found = append(found, comms.Fault{What: "the new authorities of TLS are not used: " + err.Error(), Remedy: "make sure that the --tls-ca file is readable and contains PEM certificates"})
+		found = append(found, comms.Fault{What: "the new CA certificates cannot be loaded: " + err.Error(), Remedy: "make sure that the --tls-ca file is readable and contains PEM certificates"})
 	}
 	if s.certificate == nil {
 		return found
@@ -158,7 +158,7 @@ func (s nodeTLS) faults() (found []comms.Fault) {
 	switch err := s.certificate.ReloadError(); {
 	case time.Now().After(ends):
 		expired := comms.Fault{
-			What:   fmt.Sprintf("the TLS certificate has expired, so clients and other members refuse it: it, or one of its chain, ended on %s", ends.UTC().Format(time.DateTime)),
+			What:   fmt.Sprintf("the TLS certificate has expired, so clients and nodes reject it: it or its issuer was valid until %s", ends.UTC().Format(time.DateTime)),
 			Remedy: "replace the --tls-cert and --tls-key files with a renewed certificate", Since: ends.UnixMilli(),
 		}
 		if err != nil {

@@ -87,7 +87,7 @@ func TestBadTLSReloadIsReported(t *testing.T) {
 			_, err := a.Sign(soon, "px.test")
 			return err
 		}, "the new TLS certificate is not used: the certificate of"},
-		"no authorities": {membership.RoleShard, func(_ *testcert.Authority, files testcert.Files) error { return os.Remove(files.CA) }, "the new authorities of TLS are not used"},
+		"no authorities": {membership.RoleShard, func(_ *testcert.Authority, files testcert.Files) error { return os.Remove(files.CA) }, "the new CA certificates cannot be loaded"},
 		"a router's for another host": {membership.RoleRouter, func(a *testcert.Authority, _ testcert.Files) error {
 			_, err := a.Sign(soon, "px.test")
 			return err

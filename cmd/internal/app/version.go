@@ -1,9 +1,10 @@
 package app
 
-import "runtime/debug"
+import (
+	"runtime/debug"
 
-// Release is the number of the release that this source leads to. scripts/package reads this line.
-const Release = "0.13.0"
+	"positivity-exchange/comms"
+)
 
 // Revision returns the commit from which this program was built, or "" if it is unknown, and whether the checkout had
 // uncommitted changes.
@@ -27,7 +28,7 @@ func Revision() (commit string, modified bool) {
 // operator can follow a rolling upgrade between two builds of one release.
 func nodeVersion() string {
 	if commit, _ := Revision(); commit != "" {
-		return Release + "+" + commit[:min(12, len(commit))]
+		return comms.Release + "+" + commit[:min(12, len(commit))]
 	}
-	return Release
+	return comms.Release
 }

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// socketActivation is the value of --hooks that selects a socket passed by systemd.
+// socketActivation is the value of --webhook-listen that selects a socket passed by systemd.
 const socketActivation = "systemd"
 
 // listenWebhooks opens the listener for webhooks and the HTTP API, and returns its public URL. addr is the router's

@@ -27,11 +27,11 @@ const (
 	GetCounts Endpoint[string, Counts] = "/v1/counts"
 	// Survey exchanges descriptions; the caller's may be empty. A machine without a cluster serves only this and Identify.
 	Survey Endpoint[Peer, Peer] = "/v1/survey"
-	// HasFile reports whether the machine's data directory has an entry with the given name. Releases up to 0.8.0 lack it.
+	// HasFile reports whether the machine's data directory has an entry with the given name.
 	HasFile Endpoint[string, bool] = "/v1/has-file"
 	// Identify returns the name of the machine.
 	Identify Endpoint[struct{}, string] = "/v1/identify"
-	// HasCaughtUp reports whether the machine's replicas have been current since it started. Releases up to 0.7.0 lack it.
+	// HasCaughtUp reports whether the machine's replicas have been current since it started.
 	HasCaughtUp Endpoint[struct{}, bool] = "/v1/caught-up"
 	// List describes all machines.
 	List Endpoint[ListRequest, Overview] = "/v1/list"
@@ -65,7 +65,7 @@ type JoinRequest struct {
 	Replaces string   `json:"replaces,omitempty"`
 	Settings Settings `json:"settings,omitempty"` // for Enroll: those that the machine will not inherit
 
-	MaxReplicas int    `json:"max_replicas,omitempty"` // of the machine's release; 0 up to 0.7.0
+	MaxReplicas int    `json:"max_replicas,omitempty"` // of the machine's release; 0.12.0 checks it
 	DiskFree    uint64 `json:"disk_free,omitempty"`    // 0 if unknown
 }
 
@@ -75,7 +75,7 @@ type Enrollment struct {
 	Cluster  string            `json:"cluster"`
 	Secret   membership.Secret `json:"secret"`
 	Roster   Roster            `json:"roster"`
-	Settings Settings          `json:"settings"` // for the machine to inherit; nil from earlier releases
+	Settings Settings          `json:"settings"` // for the machine to inherit
 }
 
 // Setup is the reply to GetSetup.
@@ -106,7 +106,6 @@ type Report struct {
 	Holds   uint64 `json:"holds,omitempty"`  // the digest of the receiver's bulk that the sender has
 	IsBrief bool   `json:"brief,omitempty"`  // the bulk is omitted, except for the roster's ID
 
-	// Releases up to 0.9.0 send neither of these.
 	Time  int64          `json:"time,omitempty"` // by the machine's clock, in Unix milliseconds
 	Clock clocks.Finding `json:"clock,omitzero"` // about that clock
 
@@ -114,16 +113,16 @@ type Report struct {
 	Failing   map[string]string `json:"failing,omitempty"`  // the errors of the background steps that keep failing, by step
 
 	// Dependable means that the machine's store is intact, can vote and has a fast disk, and that the machine will
-	// disconnect one that reports StateIsolated. Releases up to 0.6.0 never set it.
+	// disconnect one that reports StateIsolated.
 	Dependable bool `json:"dependable,omitempty"`
-	// HasCPU is the result of Health.HasCPU. Releases up to 0.8.0 never set it.
+	// HasCPU is the result of Health.HasCPU.
 	HasCPU bool `json:"has_cpu,omitempty"`
 	// CPUUse is the number of cores that the process has recently used.
 	CPUUse float64 `json:"cpu_use,omitempty"`
 	// Voters is the size of the smallest Raft group on the machine; see quorum.Reported.
 	Voters int `json:"voters,omitempty"`
 
-	MaxReplicas int   `json:"max_replicas,omitempty"` // of the machine's release; 0 up to 0.7.0
+	MaxReplicas int   `json:"max_replicas,omitempty"` // of the machine's release; 0.12.0 checks it
 	DiskRoom    int64 `json:"disk_room,omitempty"`    // see jetstreamlog.DiskRoom
 }
 
@@ -168,7 +167,6 @@ type Overview struct {
 	Waiting        string   `json:"waiting,omitempty"`
 	Machines       []Status `json:"machines"`
 
-	// Releases up to 0.7.0 report none of these.
 	Replicas  int    `json:"replicas"`           // the chosen number
 	Changing  string `json:"changing,omitempty"` // the progress of a change of that number
 	Tolerance int    `json:"failures_tolerated"` // how many further machines may fail now, whichever they are

@@ -29,9 +29,6 @@ const (
 	handshakeTimeout = 3 * time.Second
 )
 
-// ErrOlderRelease means that a machine lacks an endpoint.
-var ErrOlderRelease = errors.New("that machine runs an older release of px: upgrade it")
-
 // Client sends requests to the control ports of machines. It is safe for concurrent use.
 type Client struct {
 	http   http.Client
@@ -151,8 +148,6 @@ func (c *Client) post(ctx context.Context, target string, body []byte) ([]byte, 
 		return body, nil
 	case StatusRejected:
 		return nil, &RejectedError{Reason: text}
-	case http.StatusNotFound:
-		return nil, ErrOlderRelease
 	default:
 		return nil, errors.New(text)
 	}

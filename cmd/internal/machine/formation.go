@@ -54,7 +54,7 @@ type Peer struct {
 	Cluster  string   `json:"cluster,omitempty"`
 	Settings Settings `json:"settings,omitempty"` // for a new machine to inherit
 
-	// So does a witness of a move, from release 0.9.0.
+	// So does a witness of a move.
 	Generations Generations `json:"generations,omitempty"`
 	Up          []string    `json:"up,omitempty"` // those that have done so in the last seconds
 
@@ -86,7 +86,7 @@ type Backup struct {
 	// Origins identifies the clusters whose backups are in the same directory. It omits clusters without accounts.
 	Origins []string `json:"origins,omitempty"`
 
-	// Written counts the records that the storage with this ID has ever had. Releases up to 0.9.0 send neither.
+	// Written counts the records that the storage with this ID has ever had.
 	Storage string `json:"storage,omitempty"`
 	Written uint64 `json:"written,omitempty"`
 }

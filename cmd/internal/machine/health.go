@@ -33,7 +33,7 @@ const (
 // Shortage is the resource that a slow machine lacks.
 type Shortage string
 
-// The values of Shortage. Releases up to 0.8.0 report none, and mean the disk.
+// The values of Shortage.
 const (
 	ShortOfDisk Shortage = "disk"
 	ShortOfCPU  Shortage = "cpu"
@@ -166,11 +166,11 @@ func (h Health) Describe() Integrity {
 		return describe(StateIsolated, ShortOfDisk, fmt.Sprintf("its disk was stalled"+without+"it returns in %s if the disk stays healthy", left))
 	case h.lacksCPU():
 		return describe(StateSlow, ShortOfCPU,
-			"px gets too little CPU time there, so give it more; it keeps its role until the other machines are healthy, have had no delays "+
-				"for a minute, and run release 0.9.0 or later")
+			"px gets too little CPU time there, so give it more; it keeps its role until the other machines are healthy, and have had no delays "+
+				"for a minute")
 	case h.HasSlowDisk():
 		return describe(StateSlow, ShortOfDisk,
-			waited+"; it keeps its role unless all other machines are healthy and run release 0.7.0 or later")
+			waited+"; it keeps its role unless all other machines are healthy")
 	}
 	return Integrity{State: StateUp}
 }

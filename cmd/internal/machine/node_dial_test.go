@@ -58,32 +58,24 @@ func startEchoNode(t *testing.T, keys *Keys, greeting []byte) string {
 	return listener.Addr().String()
 }
 
-func TestEncryptFallsBackOnlyWhileTheClusterHasAnOldNode(t *testing.T) {
+func TestEncryptNeverFallsBackToPlaintext(t *testing.T) {
 	secret := membership.NewSecret()
 	ours, theirs := keysOf(t, secret), keysOf(t, membership.NewSecret())
 	greeting := comms.AppendEvent(nil, comms.LoginSuccessful{Session: "s", User: "u"})
 	plain := func(ctx context.Context, addr string) (net.Conn, error) { return tlsconn.Dial(ctx, addr, nil) }
 	for _, tc := range []struct {
-		name              string
-		node              *Keys
-		greeting          []byte
-		required, wantTLS bool
-		wantErr           error
+		name     string
+		node     *Keys
+		greeting []byte
+		wantErr  error
 	}{
-		{name: "shard", node: ours, required: true, wantTLS: true},
-		{name: "router", node: ours, greeting: greeting, required: true, wantTLS: true},
-		{name: "upgraded node among old ones", node: ours, wantTLS: true},
-		{name: "old shard"},
-		{name: "old router", greeting: greeting},
-		{name: "impostor that declines", greeting: greeting, required: true, wantErr: tlsconn.ErrNoUpgrade},
+		{name: "shard", node: ours},
+		{name: "router", node: ours, greeting: greeting},
+		{name: "impostor that declines", greeting: greeting, wantErr: tlsconn.ErrNoUpgrade},
 		{name: "impostor with another secret", node: theirs, wantErr: ErrWrongSecret},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			dir := t.TempDir()
-			if err := errors.Join(SetTLSRequired(dir, true), SetTLSRequired(dir, tc.required)); err != nil {
-				t.Fatal(err)
-			}
-			nc, err := keysOf(t, secret).Encrypt(plain, dir)(t.Context(), startEchoNode(t, tc.node, tc.greeting))
+			nc, err := keysOf(t, secret).Encrypt(plain)(t.Context(), startEchoNode(t, tc.node, tc.greeting))
 			if !errors.Is(err, tc.wantErr) {
 				t.Fatalf("got the error %v, want %v", err, tc.wantErr)
 			}
@@ -91,14 +83,11 @@ func TestEncryptFallsBackOnlyWhileTheClusterHasAnOldNode(t *testing.T) {
 				return
 			}
 			defer nc.Close()
-			if _, isTLS := nc.(*tlsconn.Conn); isTLS != tc.wantTLS {
-				t.Errorf("the connection uses TLS: %t, want %t", isTLS, tc.wantTLS)
+			if _, isTLS := nc.(*tlsconn.Conn); !isTLS {
+				t.Error("the connection does not use TLS")
 			}
 			want := string(comms.AppendEvent(nil, comms.Goodbye{Reason: "echo"}))
 			io.WriteString(nc, want)
-			if !tc.wantTLS {
-				want = string(tc.greeting) + want
-			}
 			if got, _ := io.ReadAll(nc); string(got) != want {
 				t.Errorf("received %q, want %q", got, want)
 			}

@@ -221,10 +221,10 @@ func (c *Cluster) spawn(kind, name, failpoint string, more ...string) (*Process,
 		args = append(args, "--listen", addr, "--http", where.Host+":0")
 	}
 	if c.opts.NATS != nil {
-		args = append(args, "--log", natstest.URLs(c.opts.NATS))
+		args = append(args, "--store", natstest.URLs(c.opts.NATS))
 	}
 	if c.opts.Site != nil { // All clients connect from the test process's address, so exempt it from per-address limits.
-		args = append(args, "--shared-address", c.opts.Site.Net.Host())
+		args = append(args, "--limit-exempt", c.opts.Site.Net.Host())
 	}
 	env, err := failpoints(p.failpointDir)
 	if err == nil && failpoint != "" {

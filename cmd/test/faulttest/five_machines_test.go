@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -197,44 +196,6 @@ func TestSoakThreeReplicasAdviseRecoveryAfterTwoLosses(t *testing.T) {
 				wantFailure(removeErr, advice), wantFailure(exportErr, advice), wantFailure(replaceErr, advice),
 				startHosts(ctx, c, "host4", "host5"))
 		})
-	}
-	Execute(t, plan)
-}
-
-// TestSoakFiveReplicasRequireAnUpgrade upgrades five machines from the last release without five replicas, and rolls one back.
-func TestSoakFiveReplicasRequireAnUpgrade(t *testing.T) {
-	testlevel.Soak(t)
-	plan, old := fiveMachinePlan(t, 0), released.Px(t, "1f0ee72c")
-	current, err := px()
-	if err != nil {
-		t.Fatal(err)
-	}
-	plan.Build = func() (string, error) { return old, nil }
-	plan.CustomSteps = func(ctx context.Context, r *run) {
-		c := r.cluster
-		restart := func(host, binary string) error {
-			c.opts.Binary = binary
-			return errors.Join(c.Named(host).Terminate(machineTimeout), startHosts(ctx, c, host))
-		}
-		r.stepWithin(ctx, "balance", 0, func() error { return c.AwaitMachines(ctx, "balance", isBalanced(5)) })
-		for i := range 5 {
-			r.stepWithin(ctx, "upgrade "+hostName(i), machinePlannedLimits.Max, func() error {
-				c.opts.Binary = current
-				return errors.Join(wantFailure(c.SetReplicas(ctx, 5), "older release"), restart(hostName(i), current))
-			})
-		}
-		r.stepWithin(ctx, "change to 5", machinePlannedLimits.Max, func() error { return c.SetReplicas(ctx, 5) })
-		r.stepWithin(ctx, "roll back too early", machinePlannedLimits.Max, func() error {
-			token, err := c.OnAnyMachine(ctx, "machine", "token")
-			stopErr := c.Named("host5").Terminate(machineTimeout)
-			c.opts.Binary = old
-			_, startErr := c.StartMachine("host5")
-			_, joinErr := c.StartMachine("host6", "--join", strings.TrimSpace(token))
-			c.opts.Binary = current
-			return errors.Join(err, stopErr, wantFailure(startErr, "upgrade px"), wantFailure(joinErr, "upgrade px"), startHosts(ctx, c, "host5"))
-		})
-		r.stepWithin(ctx, "change to 3", machinePlannedLimits.Max, func() error { return c.SetReplicas(ctx, 3) })
-		r.stepWithin(ctx, "roll back", 0, func() error { return restart("host5", old) })
 	}
 	Execute(t, plan)
 }

@@ -52,7 +52,7 @@ func TestRandomSchedule(t *testing.T) {
 	default:
 		t.Logf("running without network and disk faults: %v", err)
 	}
-	plan.Replay = fmt.Sprintf("scripts/faults --seed %d --log %s --minutes %v", seed, log, minutes)
+	plan.Replay = fmt.Sprintf("scripts/faults --seed %d --store %s --minutes %v", seed, log, minutes)
 	if os.Getenv("PX_FAULT_REBALANCE") != "" {
 		plan.Rebalance = true
 		plan.Replay = "PX_FAULT_REBALANCE=1 " + plan.Replay

@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
 // command runs a px command as an operator whose home directory is inside the cluster's directory.
@@ -26,12 +24,4 @@ func (c *Cluster) command(ctx context.Context, name string, flags []string, args
 // operatorFlags returns the flags for a command that needs the cluster secret.
 func (c *Cluster) operatorFlags() []string {
 	return []string{"--router", strings.Join(c.Routers(), ","), "--data", c.data}
-}
-
-// storeFlags returns the flags for a command that opens the storage.
-func (c *Cluster) storeFlags() []string {
-	if c.NATS() == nil {
-		return []string{"--data", c.data}
-	}
-	return []string{"--data", c.data, "--log", natstest.URLs(c.NATS())}
 }

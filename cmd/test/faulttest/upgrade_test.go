@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
-	"strings"
 	"testing"
 	"time"
 
@@ -22,14 +20,10 @@ func TestUpgrade(t *testing.T) {
 	upgradeOnEachStore(t, released.Newest())
 }
 
-// TestSoakUpgrade is TestUpgrade from the older releases. It finally enables accounts in a cluster of the first one.
+// TestSoakUpgrade is TestUpgrade from 0.11.0, the oldest release that can share a cluster with the current px.
 func TestSoakUpgrade(t *testing.T) {
 	testlevel.Soak(t)
-	for _, from := range released.All() {
-		if from != released.Newest() {
-			upgradeOnEachStore(t, from)
-		}
-	}
+	upgradeOnEachStore(t, released.Release{Number: "0.11.0", Commit: "6618a42d"})
 }
 
 func upgradeOnEachStore(t *testing.T, from released.Release) {
@@ -38,15 +32,13 @@ func upgradeOnEachStore(t *testing.T, from released.Release) {
 		for store, servers := range map[string]int{"sqlite": 0, "nats": 3} {
 			t.Run(store, func(t *testing.T) {
 				t.Parallel()
-				upgrade(t, old, program, servers, from)
+				upgrade(t, old, program, servers)
 			})
 		}
 	})
 }
 
-func upgrade(t *testing.T, old, program string, servers int, from released.Release) {
-	hasAccounts := from.Number != "0.1.0"
-	hasReactions := hasAccounts && from.Number != "0.2.0" // The load's users with accounts require reactions.
+func upgrade(t *testing.T, old, program string, servers int) {
 	Execute(t, Plan{
 		Seed: 1, NATS: servers, Build: func() (string, error) { return old, nil }, SkipLimits: raceEnabled,
 		Load:   LoadOptions{Rooms: 9, HotWriters: 6, Guests: true},
@@ -68,29 +60,14 @@ func upgrade(t *testing.T, old, program string, servers int, from released.Relea
 			users := startReleasedClients(t, program, r.cluster.Routers(), 100*time.Millisecond, nil)
 			legacy := startLegacyClients(t, "port", r.cluster.Routers())
 			u := upgradeRun{r}
-			if hasAccounts {
-				u.useAccounts(ctx)
-			}
-			if hasReactions {
-				u.startAccountLoad(ctx)
-			}
+			u.useAccounts(ctx)
+			u.startAccountLoad(ctx)
 			u.replaceShards(ctx, current)
 			u.restart(ctx, "upgrade", current, "router")
 			u.restart(ctx, "go back:", old, "router")
 			u.restart(ctx, "go back:", old, "shard")
 			u.restart(ctx, "upgrade", current, "shard")
-			if !hasAccounts {
-				u.checkAccountsNeedNewRouters(ctx)
-			}
 			u.restart(ctx, "upgrade", current, "router")
-			if !hasAccounts {
-				u.step(ctx, "people on", func() error { return u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on") })
-				u.useAccounts(ctx)
-				u.checkDowngradeIsRejected(ctx, old)
-			}
-			if !hasReactions {
-				u.startAccountLoad(ctx)
-			}
 			u.step(ctx, "the ban holds", func() error { return u.checkBan(ctx) })
 			u.step(ctx, "talk", func() error { sleep(ctx, quietTime); return nil })
 			legacy.end(session)
@@ -130,23 +107,12 @@ func (u upgradeRun) restart(ctx context.Context, what, px, kind string) {
 	}
 }
 
-func (u upgradeRun) checkAccountsNeedNewRouters(ctx context.Context) {
-	early := regexp.MustCompile("px: router r[12] runs an older version")
-	u.step(ctx, "people on, too early", func() error {
-		err := u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on")
-		if err == nil || !early.MatchString(err.Error()) {
-			return fmt.Errorf("accounts were enabled despite old routers: %v", err)
-		}
-		return nil
-	})
-}
-
 // useAccounts registers ada, makes her the owner of a room, and bans eve from it.
 func (u upgradeRun) useAccounts(ctx context.Context) {
 	u.step(ctx, "names and roles", func() error {
 		px, operator := u.cluster.command, u.cluster.operatorFlags()
 		return errors.Join(
-			px(ctx, "people", []string{"--router", u.cluster.Routers()[0]}, "claim", "ada"),
+			px(ctx, "user", []string{"--router", u.cluster.Routers()[0]}, "register", "ada"),
 			px(ctx, "room", operator, "port", "owner", "ada"),
 			u.sendAsEve(ctx, "hello"),
 			px(ctx, "room", operator, "port", "ban", "eve"),
@@ -164,18 +130,4 @@ func (u upgradeRun) sendAsEve(ctx context.Context, text string) error {
 
 func (u upgradeRun) checkBan(ctx context.Context) error {
 	return wantFailure(u.sendAsEve(ctx, "still here"), "banned")
-}
-
-// checkDowngradeIsRejected starts a shard of a release without accounts.
-func (u upgradeRun) checkDowngradeIsRejected(ctx context.Context, old string) {
-	u.step(ctx, "a downgrade", func() error {
-		current := u.cluster.opts.Binary
-		defer func() { u.cluster.opts.Binary = current }()
-		u.cluster.opts.Binary = old
-		_, err := u.cluster.StartShard("old")
-		if err == nil || !strings.Contains(err.Error(), ", this program knows 1") && !strings.Contains(err.Error(), "px-schema is ") {
-			return fmt.Errorf("a shard of the earlier px is not refused, or without the cause: %v", err)
-		}
-		return nil
-	})
 }

@@ -16,10 +16,7 @@ import (
 	"testing"
 )
 
-// Commit is the commit of the first release.
-const Commit = "a5cc94b"
-
-// Release is a version with which px stays compatible.
+// Release is a version whose data px opens.
 type Release struct{ Number, Commit string }
 
 //go:embed releases.txt
@@ -47,14 +44,14 @@ func Px(t testing.TB, commit string) string {
 	return compile(t, commit, "px", "./cmd/px")
 }
 
-// Build is like Px for a single-file program that uses the SDK of the first release.
+// Build is like Px for a single-file program that uses the SDK of the newest release.
 func Build(t testing.TB, program string) string {
 	t.Helper()
 	main := filepath.Join(t.TempDir(), "main.go")
 	if err := os.WriteFile(main, []byte(program), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return compile(t, Commit, fmt.Sprintf("program-%.8x", sha256.Sum256([]byte(program))), main)
+	return compile(t, Newest().Commit, fmt.Sprintf("program-%.8x", sha256.Sum256([]byte(program))), main)
 }
 
 // building keeps parallel tests from compiling the same packages at once.

@@ -65,7 +65,7 @@ func TestUnreadableAccountsRejectAllLogins(t *testing.T) {
 		})
 	}
 	entering.Wait()
-	if out, errs, _ := px("status", "--router", router.addr("client")); !strings.Contains(out, "nobody can use a name, since the names cannot be read") {
+	if out, errs, _ := px("status", "--router", router.addr("client")); !strings.Contains(out, "the accounts cannot be read, so users cannot log in") {
 		t.Errorf("px status does not say it:\n%s%s", out, errs)
 	}
 	expectAlerts(t, router, "PxNamesUnreadable", "PxNotReady")

@@ -13,7 +13,6 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
@@ -240,11 +239,6 @@ func TestLongRecoveryByOperatorCannotBeHidden(t *testing.T) {
 		t.Errorf("the device list has %+v, %v", marks, err)
 	}
 	c.withSecret(t, "user export", "bob")
-	old := linkDevice(t, released.Px(t, "d3cbf1ff"), c.router, ada)
-	out := old("", "tail", "--router", c.router, "--user", "ada", "--no-follow", direct)
-	if got := strings.Count(out, "operator olga recovered the account bob"); got != len(before) {
-		t.Errorf("an older client displays %d of %d notices:\n%s", got, len(before), out)
-	}
 }
 
 // readWithToken creates a read token for a room, and reads the room's messages with it.

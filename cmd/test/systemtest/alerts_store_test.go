@@ -73,7 +73,7 @@ func TestAlertSurvivesChangingFaultText(t *testing.T) {
 	if err := os.Rename(rooms, rooms+".away"); err != nil {
 		t.Fatal(err)
 	}
-	first := with("which has its rooms")
+	first := with("the storage directory")
 	if err := os.Mkdir(rooms, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestAlertSurvivesChangingFaultText(t *testing.T) {
 		"exp_labels": {"job": "px", "kind": "store-missing", "severity": "critical"},
 		"exp_annotations": {
 			"summary": "Room files are missing", "runbook": "troubleshooting.md#pxroomfilesmissing",
-			"description": fmt.Sprintf("s1: %[1]s, which has its rooms, is missing: restore it from a backup or mount its disk; to start without the old rooms, create it: mkdir -m 700 %[1]s\n", rooms),
+			"description": fmt.Sprintf("s1: the storage directory %[1]s is missing: restore it from a backup or mount its disk; to start without the old rooms, create it: mkdir -m 700 %[1]s\n", rooms),
 		},
 	}}}}
 	if err := errors.Join(moment.run(t), lasting.run(t)); err != nil {

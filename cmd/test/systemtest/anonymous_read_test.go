@@ -12,7 +12,7 @@ import (
 func TestAnonymousRead(t *testing.T) {
 	t.Parallel()
 	c := startWebhookCluster(t, 1, 1)
-	cmd := exec.Command(pxBinary(), "router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", "127.0.0.1:0")
+	cmd := exec.Command(pxBinary(), "router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0")
 	cmd.Env = append(os.Environ(), "PX_ANONYMOUS_READ=off")
 	off, err := launch(t, cmd)
 	if err != nil {
@@ -30,7 +30,7 @@ func TestAnonymousRead(t *testing.T) {
 	var token string
 	for router, want := range map[*process]string{on: "read every public room", off: "published pages"} {
 		var hint string
-		if token, hint = run(router, "hook", "--read", "archiver", "go"); !strings.Contains(hint, want) {
+		if token, hint = run(router, "webhook", "create", "--read", "archiver", "go"); !strings.Contains(hint, want) {
 			t.Errorf("px hook prints %q, want %q", hint, want)
 		}
 		await(t, "log line with "+want, func() bool { return strings.Contains(router.log(), want) })

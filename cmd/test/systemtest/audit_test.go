@@ -30,7 +30,7 @@ func TestOperatorAccountActsWithoutSecret(t *testing.T) {
 	if err := open.SetFact(t.Context(), "appointed", ban); !errors.Is(err, client.ErrNotAllowed) {
 		t.Errorf("she bans somebody before she is an operator: %v", err)
 	}
-	run(0, "", "people", "--router", c.router, "--data", c.dir, "--why", "founder", "appoint", "olympe")
+	run(0, "", "operator", "--router", c.router, "--data", c.dir, "--reason", "founder", "add", "olympe")
 	await(t, "her role", func() bool { return open.SetFactBecause(t.Context(), "appointed", ban, "spam") == nil })
 	await(t, "her role at the router, which may hear of it later than the shard", func() bool {
 		return open.ChangeName(t.Context(), comms.ChangeName{User: "marat", Do: comms.BlockName, Why: "spam, too"}) == nil
@@ -59,7 +59,7 @@ func TestOperatorAccountActsWithoutSecret(t *testing.T) {
 		t.Errorf("the audit log has %q", got)
 	}
 	run(0, "appoint olympe founder", "audit", "--router", c.router, "--data", c.dir)
-	run(0, "", "people", "--router", c.router, "--data", c.dir, "dismiss", "olympe")
+	run(0, "", "operator", "--router", c.router, "--data", c.dir, "remove", "olympe")
 	await(t, "end of her role", func() bool {
 		return errors.Is(open.ChangeName(t.Context(), comms.ChangeName{User: "marat", Do: comms.UnblockName}), client.ErrNotAllowed)
 	})

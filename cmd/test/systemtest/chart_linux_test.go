@@ -7,22 +7,20 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"positivity-exchange/client/access"
-	"positivity-exchange/cmd/internal/app"
-	"positivity-exchange/cmd/test/released"
+	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
 func TestChartNamesThisRelease(t *testing.T) {
 	for _, version := range findInSource(t, `(?m)^(?:version|appVersion): (.*)`, "resources/package/chart/Chart.yaml") {
-		if version != app.Release {
-			t.Errorf("the chart has version %s, want %s", version, app.Release)
+		if version != comms.Release {
+			t.Errorf("the chart has version %s, want %s", version, comms.Release)
 		}
 	}
 }
@@ -52,13 +50,13 @@ func TestChartRendersOrRejectsEachType(t *testing.T) {
 		{"image: {tag: 20270101}", `"px:20270101"`},
 		{"image: {tag: 0}", `"px:0"`},
 		{"image: {tag: '1.10'}", `"px:1.10"`},
-		{"image: {tag: null}", `"px:` + app.Release},
+		{"image: {tag: null}", `"px:` + comms.Release},
 		{"image: {tag: 1.10}", rejected},
 		{"image: {tag: 12345678901234567890}", rejected},
 		{"image: {pullSecrets: [a]}", `- name: "a"`},
 		{"image: {pullSecrets: [{name: a}]}", `- name: "a"`},
 		{"image: {pullSecrets: [{secret: a}]}", rejected},
-		{"extraArgs: [--history, 20000000]", `- "20000000"`},
+		{"extraArgs: [--retention, 20000000]", `- "20000000"`},
 		{"extraArgs: [--rate-limit, 0.5]", `- "0.5"`},
 		{"extraArgs: [--retention, off]", rejected},
 		{"extraArgs: [{a: b}]", rejected},
@@ -135,11 +133,7 @@ func TestLongChartFirstStart(t *testing.T) {
 	_, code, _ := strings.Cut(<-s.pods[0].Ready(), "=")
 	router := "--router=" + s.hostName(2) + ":8080"
 	s.exec(2, "user", "register", router, "--code", code, "ada")
-	send := s.command(2, s.pods[2].container, "send", router, "--user", "ada", "--room", "general", "hello")
-	send.Args[slices.Index(send.Args, pxBinary())] = released.Px(t, "1f0ee72c")
-	send.Stderr = t.Output()
-	s.must(s.pods[2].machine.Start(send))
-	s.must(send.Wait())
+	s.exec(2, "send", router, "--user", "ada", "--room", "general", "hello")
 	if got := s.exec(2, "tail", router, "--user", "ada", "--no-follow", "general"); !strings.Contains(got, "hello") {
 		t.Errorf("the room has %q", got)
 	}

@@ -154,7 +154,7 @@ func xdgEnv(b testing.TB) []string {
 func BenchmarkClientStarts(b *testing.B) {
 	const messages = 100_000
 	dir := b.TempDir()
-	shard, routing := startShard(b, dir, "s1", "--talk-rate", "0"), startRouter(b, dir)
+	shard, routing := startShard(b, dir, "s1", "--rate-limit", "0"), startRouter(b, dir)
 	router := routing.addr("client")
 	fillRoom(b, router, "go", messages)
 	run := func(user string, env []string) time.Duration {

@@ -31,7 +31,7 @@ func TestLineModeRegistersTypedName(t *testing.T) {
 func TestLineModeUsesReservedNameAsGuest(t *testing.T) {
 	t.Parallel()
 	term, c := newTerminal(t), useSharedCluster(t)
-	if out, code := pxInHome(t.TempDir(), "people", "--data", c.dir, "--router", c.router, "keep", "typed-bot"); code != 0 {
+	if out, code := pxInHome(t.TempDir(), "user", "--data", c.dir, "--router", c.router, "reserve", "typed-bot"); code != 0 {
 		t.Fatalf("%d, %s", code, out)
 	}
 	w := term.client("lines", 80, 24, "--plain", "--router", c.router)

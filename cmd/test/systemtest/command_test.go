@@ -31,7 +31,7 @@ func px(args ...string) (stdout, stderr string, code int) {
 // that say which response is missing.
 func pxWithDefaultTimeout(args ...string) (stdout, stderr string, code int) {
 	cmd := exec.Command(pxBinary(), args...)
-	cmd.Env = append(os.Environ(), "PX_PATIENCE=")
+	cmd.Env = append(os.Environ(), "PX_REQUEST_TIMEOUT=")
 	return runCommand(cmd)
 }
 

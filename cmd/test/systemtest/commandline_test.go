@@ -60,9 +60,9 @@ func TestInvalidEnvironmentVariableIsNamed(t *testing.T) {
 		args []string
 		want string
 	}{
-		"PX_NO_CLIENT=yes": {up, "PX_NO_CLIENT \"yes\": use true or false; "},
-		"PX_SHARDS=three":  {up, "PX_SHARDS \"three\": use a whole number; "},
-		"PX_PATIENCE=60":   {[]string{"rooms"}, "PX_PATIENCE \"60\": use a duration such as 30s or 1m\n"},
+		"PX_NO_CLIENT=yes":      {up, "PX_NO_CLIENT \"yes\": use true or false; "},
+		"PX_SHARDS=three":       {up, "PX_SHARDS \"three\": use a whole number; "},
+		"PX_REQUEST_TIMEOUT=60": {[]string{"rooms"}, "PX_REQUEST_TIMEOUT \"60\": use a duration such as 30s or 1m\n"},
 	} {
 		cmd := exec.Command(pxBinary(), c.args...)
 		cmd.Env = append(os.Environ(), set)

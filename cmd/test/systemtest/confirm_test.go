@@ -2,8 +2,6 @@ package systemtest
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -17,8 +15,8 @@ func TestLongDestructiveCommandsPromptAndDryRun(t *testing.T) {
 	t.Parallel()
 	term, s := newTerminal(t), newScripted(t)
 	bob := s.otherDevice()
-	s.eventually("people claim ada", "")
-	bob.eventually("people claim bob", "")
+	s.eventually("user register ada", "")
+	bob.eventually("user register bob", "")
 	for _, room := range []string{"old", "owned", "talk"} {
 		s.expect("create --user ada "+room, 0, "")
 	}
@@ -28,35 +26,25 @@ func TestLongDestructiveCommandsPromptAndDryRun(t *testing.T) {
 	}
 	s.expect("create --user ada single", 0, "")
 	seq := strings.Split(strings.Split(s.expect("send --json --user ada --room single typo", 0, ""), `"seq":`)[1], ",")[0]
-	first := &scripted{t: t, dir: firstReleaseDataDir(t), home: s.home, router: s.router}
-	startShard(t, first.dir, "s1")
 
 	for i, c := range []struct {
-		on           *scripted
 		line, effect string
 		changes      string // The command changes how often this text occurs in storage.
 	}{
-		{s, "room old close", "closes #old permanently", "closed"},
-		{s, "room owned close --user ada", "closes #owned permanently", "closed"},
-		{s, "room talk history 30d", "older than 30 days", "2592000000"},
-		{s, "delete single " + seq, `from ada: "typo"`, "typo"},
-		{s, "delete talk --from eve --last 1h", "1 message", "from-eve"},
-		{s, "people out mallory", "1 message in 1 room", "from-mallory"},
-		{s, "people code bob", "removes all devices of bob", "code:"},
-		{s, "people delete bob", "deletes bob", "from-bob"},
-		{s, "people delete ada", "asks the operators", "leaves:"},
-		{first, "people on", "enables accounts", `"schema":1`},
+		{"room old close", "closes #old permanently", "closed"},
+		{"room owned close --user ada", "closes #owned permanently", "closed"},
+		{"room talk retention 30d", "older than 30 days", "2592000000"},
+		{"delete single " + seq, `from ada: "typo"`, "typo"},
+		{"delete talk --from eve --last 1h", "1 message", "from-eve"},
+		{"purge mallory", "1 message in 1 room", "from-mallory"},
+		{"user recover bob", "removes all devices of bob", "code:"},
+		{"user delete bob", "deletes bob", "from-bob"},
+		{"user delete ada", "asks the operators", "leaves:"},
 	} {
-		state := func() int {
-			if c.on == first {
-				version, _ := os.ReadFile(filepath.Join(first.dir, "cluster.json"))
-				return strings.Count(strings.ReplaceAll(string(version), " ", ""), c.changes)
-			}
-			return strings.Count(s.stored(), c.changes)
-		}
+		state := func() int { return strings.Count(s.stored(), c.changes) }
 		before := state()
-		c.on.expect(c.line+" --dry-run --yes", 0, c.effect)
-		command := "env " + strings.Join(c.on.env(), " ") + " " + pxBinary() + " " + c.line
+		s.expect(c.line+" --dry-run --yes", 0, c.effect)
+		command := "env " + strings.Join(s.env(), " ") + " " + pxBinary() + " " + c.line
 		const redirected = " >/dev/null 2>&1; echo "
 		confirmed := command + " --yes"
 		if i%2 == 0 {
@@ -84,7 +72,7 @@ func TestLongDestructiveCommandsPromptAndDryRun(t *testing.T) {
 	}
 
 	s.expect("room nowhere close --dry-run", exitFailed, "nowhere")
-	for _, line := range []string{"people block eve", "people door shut", "people remove ada laptop", "room talk ban eve", "room talk history off", "room talk"} {
+	for _, line := range []string{"user block eve", "registration closed", "device remove ada laptop", "room talk ban eve", "room talk retention off", "room talk"} {
 		s.expect(line+" --dry-run", exitUsage, "--dry-run")
 	}
 	s.expect("send --room talk --user eve still-allowed", 0, "")

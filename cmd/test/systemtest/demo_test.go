@@ -123,7 +123,7 @@ func TestDemoIsIsolatedAndCleansUp(t *testing.T) {
 		}
 	}()
 	addr, data := other.Addr().String(), t.TempDir()
-	d := startDemo(t, "PX_JOIN="+addr, "PX_LOG=nats://"+addr, "PX_ROUTER="+addr, "PX_SSH="+addr, "PX_DATA="+data, "PX_SECRET=wrong", "PX_TLS_CERT=none")
+	d := startDemo(t, "PX_JOIN="+addr, "PX_STORE=nats://"+addr, "PX_ROUTER="+addr, "PX_SSH="+addr, "PX_DATA="+data, "PX_SECRET=wrong", "PX_TLS_CERT=none")
 	_, key, _ := ed25519.GenerateKey(nil)
 	for _, opts := range []client.Options{{User: demo.HostName}, {User: demo.HostName, Key: key, Claim: true}, {User: "sim-bob"}} {
 		opts.Routers = []string{d.router}

@@ -21,29 +21,29 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 	c, laptop, desk := useSharedCluster(t, "lost"), t.TempDir(), t.TempDir()
 	t.Parallel()
 	router := c.router
-	people := func(home string, words ...string) (out string, code int) {
-		return pxInHome(home, append([]string{"people", "--router", router}, words...)...)
+	run := func(home string, words ...string) (out string, code int) {
+		return pxInHome(home, append(words, "--router", router)...)
 	}
 	done := func(home string, words ...string) string {
 		t.Helper()
 		var out string
-		await(t, "success of px people "+strings.Join(words, " "), func() bool { // On a busy machine, the accounts may briefly have no owner.
+		await(t, "success of px "+strings.Join(words, " "), func() bool { // On a busy machine, the accounts may briefly have no owner.
 			var code int
-			if out, code = people(home, words...); code != 0 && !strings.Contains(out, "try again in a minute") {
-				t.Fatalf("px people %s: %s", words, out)
+			if out, code = run(home, words...); code != 0 && !strings.Contains(out, "try again in a minute") {
+				t.Fatalf("px %s: %s", words, out)
 			}
 			return code == 0
 		})
 		return out
 	}
-	await(t, "nora has her name", func() bool { _, code := people(laptop, "claim", "nora"); return code == 0 })
-	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(done(laptop, "device", "nora"))
-	done(desk, "claim", "--code", code, "nora")
+	await(t, "nora has her name", func() bool { _, code := run(laptop, "user", "register", "nora"); return code == 0 })
+	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(done(laptop, "device", "add", "nora"))
+	done(desk, "user", "register", "--code", code, "nora")
 	var names []string // laptop and desk, which have the same host name
-	for line := range strings.Lines(done(desk, "devices", "nora")) {
+	for line := range strings.Lines(done(desk, "device", "list", "nora")) {
 		if fields := strings.Fields(line); len(fields) > 3 && fields[1] == "added" {
 			names = append(names, fields[0])
-			if isDesk := len(names) == 2; strings.Contains(line, "this one") != isDesk {
+			if isDesk := len(names) == 2; strings.Contains(line, "this device") != isDesk {
 				t.Errorf("device %d: %s", len(names), line)
 			}
 		}
@@ -65,10 +65,10 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 		t.Fatal(err)
 	}
 	ticket := ticketWith(t, router, "nora", key)
-	if out, code := people(desk, "remove", "nora", "phone"); code != exitFailed || !strings.Contains(out, "nora has no device phone") {
+	if out, code := run(desk, "device", "remove", "nora", "phone"); code != exitFailed || !strings.Contains(out, "nora has no device phone") {
 		t.Errorf("a device that there is not: %d, %s", code, out)
 	}
-	done(desk, "remove", "nora", names[0])
+	done(desk, "device", "remove", "nora", names[0])
 	began, lateness := time.Now(), measureLateness(t) // Not earlier: starting px can take seconds.
 	awaitEvent(t, found, func(e client.RouterLink) bool {
 		var refused *client.RefusedError
@@ -82,29 +82,29 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 	if took := time.Since(began); took > 10*time.Second+10*lateness() {
 		t.Errorf("the laptop was disconnected after %s", took)
 	}
-	if out, code := people(laptop, "devices", "nora"); code != exitFailed || !strings.Contains(out, "is registered to another user") {
+	if out, code := run(laptop, "device", "list", "nora"); code != exitFailed || !strings.Contains(out, "is registered to another user") {
 		t.Errorf("the laptop is still nora's: %s", out)
 	}
 
 	// The laptop is added again. Its old key stays invalid, because it may have been copied.
-	code = regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(done(desk, "device", "nora"))
-	done(laptop, "claim", "--code", code, "nora")
+	code = regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(done(desk, "device", "add", "nora"))
+	done(laptop, "user", "register", "--code", code, "nora")
 	answer := exchangeHello(t, router, func(session string) comms.Hello {
 		return comms.Hello{Version: comms.Version, User: "nora"}.Sign(key, session, nil)
 	})
 	if refused, _ := answer.(comms.Error); refused.Code != comms.CodeNameTaken {
 		t.Errorf("the former key is answered with %+v", answer)
 	}
-	done(desk, "remove", "nora", names[0])
+	done(desk, "device", "remove", "nora", names[0])
 
-	if out, code := people(desk, "remove", "nora", names[1]); code != exitFailed || !strings.Contains(out, "last device") {
+	if out, code := run(desk, "device", "remove", "nora", names[1]); code != exitFailed || !strings.Contains(out, "last device") {
 		t.Errorf("nora removes her last device: %d, %s", code, out)
 	}
-	done(t.TempDir(), "--data", c.dir, "remove", "nora", names[1])
-	if out := done(t.TempDir(), "--data", c.dir, "devices", "nora"); strings.Contains(out, names[0]) {
+	done(t.TempDir(), "device", "remove", "--data", c.dir, "nora", names[1])
+	if out := done(t.TempDir(), "device", "list", "--data", c.dir, "nora"); strings.Contains(out, names[0]) {
 		t.Errorf("devices are left: %s", out)
 	}
-	if out, code := people(t.TempDir(), "claim", "nora"); code != exitFailed {
+	if out, code := run(t.TempDir(), "user", "register", "nora"); code != exitFailed {
 		t.Errorf("another user has the name: %s", out)
 	}
 }
@@ -154,7 +154,7 @@ func TestClientManagesDevices(t *testing.T) {
 	screen := desk.seeText("works once")
 	laptop := t.TempDir()
 	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(screen)
-	if out, status := pxInHome(laptop, "people", "--router", router, "claim", "--code", code, "otto"); status != 0 {
+	if out, status := pxInHome(laptop, "user", "--router", router, "register", "--code", code, "otto"); status != 0 {
 		t.Fatalf("with the code %q: %s", code, out)
 	}
 	desk.line("/device list")

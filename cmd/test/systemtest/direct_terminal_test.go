@@ -19,7 +19,7 @@ func TestDirectMessagesAndPrivateRoomInTerminals(t *testing.T) {
 		term := newTerminal(t)
 		homes[user] = filepath.Dir(term.socket)
 		await(t, user+" claims a name", func() bool {
-			_, code := pxInHome(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "people", "--router", router, "claim", user)
+			_, code := pxInHome(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "user", "--router", router, "register", user)
 			return code == 0
 		})
 		panes[user] = term.client(user, 80, 24, "--router", router, "--user", user, "--room", "together")

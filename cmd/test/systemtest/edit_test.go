@@ -20,8 +20,8 @@ func TestEditDeleteAndReact(t *testing.T) {
 	t.Parallel()
 	router := c.router
 	await(t, "claimed name", func() bool {
-		out, code := pxInHome(amy, "people", "--router", router, "claim", "amy")
-		return code == 0 && strings.Contains(out, "your own")
+		out, code := pxInHome(amy, "user", "--router", router, "register", "amy")
+		return code == 0 && strings.Contains(out, "registered ")
 	})
 	say := func(home, user, text string) (seq string) {
 		t.Helper()
@@ -53,7 +53,7 @@ func TestEditDeleteAndReact(t *testing.T) {
 	step(eve, 0, "", "react", "--user", "eve", "thoughts", typo, ":thumbsup:")
 	step(eve, 0, "", "react", "--user", "eve", "thoughts", typo, "👍")
 	step(amy, 0, "", "react", "--user", "amy", "thoughts", typo, "+1")
-	step(amy, 0, "", "react", "--back", "--user", "amy", "thoughts", typo, "👍🏽")
+	step(amy, 0, "", "react", "--remove", "--user", "amy", "thoughts", typo, "👍🏽")
 	step(amy, exitUsage, "lgtm", "react", "--user", "amy", "thoughts", typo, "lgtm")
 	step(amy, exitFailed, "is deleted", "react", "--user", "amy", "thoughts", password, "👍")
 	step(amy, exitUsage, "px react requires", "react", "thoughts", typo, "👍")
@@ -89,7 +89,7 @@ func TestEditDeleteAndReact(t *testing.T) {
 	}
 }
 
-// TestLongReleasedProgramsSeeChangesAsText checks that edits, replies and reactions reach old clients as ordinary messages,
+// TestLongReleasedProgramsSeeChangesAsText checks that edits, replies and reactions reach simple programs as ordinary messages,
 // with no gaps.
 func TestLongReleasedProgramsSeeChangesAsText(t *testing.T) {
 	testlevel.Long(t)
@@ -105,7 +105,7 @@ func TestLongReleasedProgramsSeeChangesAsText(t *testing.T) {
 			return code == 0
 		})
 	}
-	step("people", "claim", "ada")
+	step("user", "register", "ada")
 	step("send", "--room", "go", "--user", "ada", "--id", "1", "a password")
 	step("delete", "--user", "ada", "go", "1")
 	step("send", "--room", "go", "--user", "ada", "--id", "3", "tea")
@@ -125,9 +125,9 @@ func TestLongReleasedProgramsSeeChangesAsText(t *testing.T) {
 		}
 		if i == 2 {
 			step("edit", "--user", "ada", "go", "3", "coffee")
-			step("send", "--room", "go", "--user", "ada", "--id", "5", "--answer", "3", "milk")
+			step("send", "--room", "go", "--user", "ada", "--id", "5", "--reply-to", "3", "milk")
 			step("react", "--user", "ada", "go", "3", "👍")
-			step("react", "--back", "--user", "ada", "go", "3", "👍")
+			step("react", "--remove", "--user", "ada", "go", "3", "👍")
 			step("send", "--room", "go", "--user", "ada", "--id", "6", "the end")
 		}
 	}

@@ -44,7 +44,7 @@ type externalTeam struct {
 func startExternalTeam(t *testing.T, shardFlags ...string) *externalTeam {
 	team := &externalTeam{t: t, dir: t.TempDir(), home: t.TempDir(), fileSeqs: map[string]uint64{}}
 	team.shard = startShard(t, team.dir, "s1", shardFlags...)
-	team.router = team.startRouter("--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--hooks", "127.0.0.1:0")
+	team.router = team.startRouter("--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0")
 	team.operate(0, "", "access private --recovery operators")
 	code := deviceCode.FindString(team.operate(0, "", "invite --uses 3"))
 	team.olga, team.mia = team.register("olga", code), team.register("mia", code)

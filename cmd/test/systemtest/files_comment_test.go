@@ -8,7 +8,6 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
@@ -89,32 +88,23 @@ func TestCommentAndFilesAreCountedAndDeletedTogether(t *testing.T) {
 	wantFiles("after an edit that removes the first part", 1)
 }
 
-func TestCommentWithFilesInCurrentAndReleasedTerminals(t *testing.T) {
+func TestCommentWithFilesIsOneMessageInTheTerminal(t *testing.T) {
 	const room = "file-mixed"
 	term := newTerminal(t)
 	t.Parallel()
 	c := useSharedCluster(t, room)
 	args := " client --router " + c.router + " --room " + room + " --user "
-	old := newTerminal(t).open("old", 80, 24, "exec "+released.Px(t, "7ae11fa0")+args+"file-old")
 	current := term.open("new", 80, 24, "XDG_DOWNLOAD_DIR="+t.TempDir()+" exec "+pxBinary()+args+"file-new")
-	old.seeRegistered("file-old")
 	current.seeRegistered("file-new")
 	first, _ := randomFile(t, "my plan.txt", 10)
 	second, _ := randomFile(t, "costs.csv", 20)
 	const files = "[file] my plan.txt (10 B) /save 1 [file] costs.csv (20 B) /save 2"
 	current.line(fmt.Sprintf("/upload '%s' %s -- please review", first, second))
 	current.see("one message", func(screen string) bool { return strings.Contains(words(screen), "please review "+files) })
-	for _, text := range []string{"my plan.txt", "costs.csv", "please review"} {
-		old.seeText(text)
-	}
-	old.line("/react #1 🎉")
-	current.seeText("🎉")
 	current.line("/save")
 	current.seeText("saved as")
 	current.line("/delete")
-	for _, w := range []*pane{old, current} {
-		w.see("no file", func(screen string) bool { return !strings.Contains(screen, "[file]") })
-	}
+	current.see("no file", func(screen string) bool { return !strings.Contains(screen, "[file]") })
 }
 
 // TestLongWebFileListAccess has a member and an outsider, on one gateway, ask for the same room's files.

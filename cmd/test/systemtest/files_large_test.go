@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
@@ -60,21 +58,13 @@ func TestNoPartOfADamagedFileIsServed(t *testing.T) {
 	}
 }
 
-// TestLongLargeFilesKeepEarlierReleasesOut raises the file limit of a public server that release 0.5.0 has used.
-func TestLongLargeFilesKeepEarlierReleasesOut(t *testing.T) {
+// TestLongLargeFilesSurviveARestore raises the file limit of a public server.
+func TestLongLargeFilesSurviveARestore(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	dir, home, key := t.TempDir(), t.TempDir(), newKey(t)
-	previous := func(args ...string) *exec.Cmd { return exec.Command(released.Px(t, "57b02605"), args...) }
-	previousNode := func(args ...string) *exec.Cmd {
-		return previous(append(args, "--name", "old", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0")...)
-	}
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
-	old, err := launch(t, previousNode("router", "--http="))
-	if err != nil {
-		t.Fatal(err, old.log())
-	}
 	run := func(status int, want, command string, args ...string) {
 		t.Helper()
 		awaitOutput(t, home, status, want, append([]string{command, "--router", router}, args...)...)
@@ -86,29 +76,18 @@ func TestLongLargeFilesKeepEarlierReleasesOut(t *testing.T) {
 	_, small := randomFile(t, "small.bin", 700_000)
 	shareFile(t, ada, "go", small)
 	wantParts(t, ada, small)
-	wantParts(t, connectWithKey(t, "ada", key, old.addr("client")), small) // That router ignores the offset.
 
 	large, content := randomFile(t, "large.bin", 12<<20)
 	tooLarge, _ := randomFile(t, "huge.bin", 12<<20+1)
 	send := []string{"--room", "go", "--user", "ada", "--key", keyFile(t, key), "--file"}
 	run(exitFailed, "limit of 10.0 MB", "send", append(send, large)...)
-	run(exitFailed, "router old runs an older version", "file-limit", "--data", dir, "12MB")
-	old.kill()
-	run(0, "version 6", "file-limit", "--data", dir, "12MB")
+	run(0, "", "file-limit", "--data", dir, "12MB")
 	run(0, "12.0 MB", "file-limit")
 	run(0, "", "send", append(send, large)...)
 	run(exitFailed, "limit of 12.0 MB", "send", append(send, tooLarge)...)
-	if out, errs, _ := runCommand(previous("tail", "--router", router, "--no-follow", "go")); !strings.Contains(out, "[file] large.bin (12.0 MB)") {
-		t.Errorf("the earlier client printed %q %s", out, errs)
-	}
 
 	export, files := filepath.Join(home, "rooms.jsonl"), filepath.Join(home, "files")
 	mustPx(t, 0, "export", "--data", dir, "--files", files, export)
-	for _, cmd := range []*exec.Cmd{previousNode("shard"), previous("import", "--data", t.TempDir(), export)} {
-		if _, errs, status := runCommand(cmd); status == 0 || !strings.Contains(errs, " 6") {
-			t.Errorf("the earlier px %s: got status %d, %s; want an error about version 6", cmd.Args[1], status, errs)
-		}
-	}
 	store := natstest.Start(t, natstest.Config{}).URL()
 	mustPx(t, 0, "import", "--data", t.TempDir(), "--store", store, "--files", files, export)
 	restored := newNATSCluster(t, store)

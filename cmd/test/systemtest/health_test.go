@@ -99,8 +99,8 @@ func TestNotReadyWithoutStorageOrShards(t *testing.T) {
 	awaitHealth(t, router, http.StatusOK, "ready")
 
 	server.Kill()
-	awaitHealth(t, router, http.StatusServiceUnavailable, "cut off from the room log")
-	awaitHealth(t, router, http.StatusServiceUnavailable, "s1: there is no connection to any of the NATS servers")
+	awaitHealth(t, router, http.StatusServiceUnavailable, "no shard can write to storage")
+	awaitHealth(t, router, http.StatusServiceUnavailable, "s1: px cannot connect to any NATS server")
 	await(t, "px status with a shard that is cut off", func() bool { // On a busy machine, the shard may briefly be declared dead.
 		out, _, code := px("status", "--router", router.addr("client"))
 		return code == 0 && strings.Contains(out, "  active, cut off from the log  ")
@@ -157,8 +157,8 @@ func TestMissingRoomFilesStopWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitHealth(t, router, http.StatusServiceUnavailable, "no room can be written to")
-	awaitHealth(t, router, http.StatusServiceUnavailable, "s1: "+rooms+", which has its rooms, is missing (since ")
-	expectFault(t, router, rooms+", which has its rooms, is missing")
+	awaitHealth(t, router, http.StatusServiceUnavailable, "s1: the storage directory "+rooms+" is missing (since ")
+	expectFault(t, router, "the storage directory "+rooms+" is missing")
 	if errs, code := send("into nowhere", "1s"); code != exitFailed {
 		t.Errorf("a message was stored in no file: %d, %s", code, errs)
 	}
@@ -223,7 +223,7 @@ func TestLongLostNATSServerIsReported(t *testing.T) {
 
 	servers[1].Kill()
 	servers[2].Kill()
-	awaitHealth(t, router, http.StatusServiceUnavailable, "streams without a leader")
+	awaitHealth(t, router, http.StatusServiceUnavailable, "too few replicas respond")
 	awaitMetric(t, router, `px_cut\{.*\} 1`)
 	expectAlerts(t, router, "PxNATSWithoutMajority", "PxNotReady")
 }
@@ -237,7 +237,7 @@ func TestFullNATSStorageIsReported(t *testing.T) {
 		says   string
 		alert  string
 	}{
-		"a stream": {natstest.Config{}, []string{"--nats-stream-size", "64KB"}, "streams at their limit, which take no messages: px-records-", "PxStreamFull"},
+		"a stream": {natstest.Config{}, []string{"--nats-stream-size", "64KB"}, "these streams have reached their size limit, so they reject messages: px-records-", "PxStreamFull"},
 		"a server": {natstest.Config{MaxStore: 256 << 10}, nil, "max_file_store", "PxDiskFull"},
 	} {
 		t.Run(name, func(t *testing.T) {

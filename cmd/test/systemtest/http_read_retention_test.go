@@ -5,14 +5,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
@@ -76,28 +74,19 @@ func TestHTTPReadersResumeAfterRetention(t *testing.T) {
 	}
 }
 
-// TestLongTailResumesAfterRetention covers released versions and relayed clients too. They have read the first
+// TestLongTailResumesAfterRetention covers relayed clients too. They have read the first
 // message, and return when only the last is left.
 func TestLongTailResumesAfterRetention(t *testing.T) {
 	testlevel.Long(t)
 	c := useSharedCluster(t)
 	t.Parallel()
 	seen, last := expireAllButLast(t, registerUsers(t, c.router, "dora")["dora"], "den")
-	for _, version := range []string{released.Commit, "c9dd366d", ""} {
-		program := pxBinary()
-		if version != "" {
-			program = released.Px(t, version)
-		}
-		for name, router := range map[string]string{"at the shard": c.router, "through a router": c.relay} {
-			for _, since := range []string{"0", "1", seen.String(), comms.Position{Seq: last.Seq - 1, Epoch: last.Epoch}.String()} {
-				for _, until := range []string{"--count=1", "--no-follow"} {
-					if version == released.Commit && (until == "--no-follow" || strings.Contains(since, "@")) {
-						continue // The first release supports neither.
-					}
-					out, errs, code := runCommand(exec.Command(program, "tail", "--router", router, "--room", "den", "--since", since, until))
-					if code != 0 || !strings.HasSuffix(out, "dora: last\n") || strings.Count(out, "\n") != 1 {
-						t.Errorf("%s %s, %s, since %s: %d, %q, %s", version, until, name, since, code, out, errs)
-					}
+	for name, router := range map[string]string{"at the shard": c.router, "through a router": c.relay} {
+		for _, since := range []string{"0", "1", seen.String(), comms.Position{Seq: last.Seq - 1, Epoch: last.Epoch}.String()} {
+			for _, until := range []string{"--count=1", "--no-follow"} {
+				out, errs, code := px("tail", "--router", router, "--room", "den", "--since", since, until)
+				if code != 0 || !strings.HasSuffix(out, "dora: last\n") || strings.Count(out, "\n") != 1 {
+					t.Errorf("%s, %s, since %s: %d, %q, %s", until, name, since, code, out, errs)
 				}
 			}
 		}

@@ -46,14 +46,14 @@ func TestLongPartialImportIsNotServed(t *testing.T) {
 		goOn   []string // arguments of the px import that finishes it
 		rooms  int      // rooms that have their message afterwards
 	}{
-		"SQLite, without the rest": {false, []string{"--without-rest"}, 2},
+		"SQLite, without the rest": {false, []string{"--keep-partial"}, 2},
 		"JetStream":                {true, []string{backup}, len(rooms)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			where := []string{"--data", t.TempDir()}
 			if c.inNATS {
-				where = append(where, "--log", natstest.Start(t, natstest.Config{}).URL())
+				where = append(where, "--store", natstest.Start(t, natstest.Config{}).URL())
 			}
 			on := func(command string, more ...string) []string {
 				return append(append([]string{command}, where...), more...)

@@ -20,7 +20,7 @@ type restoreSite struct {
 func startRestoreSite(t *testing.T, dir string) restoreSite {
 	t.Helper()
 	startShard(t, dir, "s1")
-	return restoreSite{start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", "127.0.0.1:0"), t, dir}
+	return restoreSite{start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0"), t, dir}
 }
 
 func (s restoreSite) px(command string, args ...string) string {
@@ -60,14 +60,14 @@ func TestLongEveryBackupRestoresAfterARotation(t *testing.T) {
 		t.Fatal(errs)
 	}
 	empty := site.backUp(kept, "no-accounts")
-	if out, exit := pxInHome(home, "people", "--router", site.addr("client"), "claim", "ada"); exit != 0 {
+	if out, exit := pxInHome(home, "user", "--router", site.addr("client"), "register", "ada"); exit != 0 {
 		t.Fatal(out)
 	}
-	site.px("people", "appoint", "ada")
+	site.px("operator", "add", "ada")
 	hostKey, hook := site.hostKey(), createWebhook(t, site.process, site.dir, "alerts", "general")
 	before := site.backUp(kept, "before")
-	site.px("people", "dismiss", "ada")
-	site.px("secret", "change")
+	site.px("operator", "remove", "ada")
+	site.px("secret", "rotate")
 	after := site.backUp(kept, "after")
 
 	for name, c := range map[string]struct {
@@ -107,14 +107,14 @@ func TestLongEveryBackupRestoresAfterARotation(t *testing.T) {
 			if status, answer := post(t, strings.Replace(hook, site.addr("hooks"), restored.addr("hooks"), 1), "restored"); status != 200 {
 				t.Errorf("the webhook answered %d: %s", status, answer)
 			}
-			if out, exit := pxInHome(home, "people", "--router", router, "claim", "--same-as", site.addr("client"), "ada"); exit != 0 {
+			if out, exit := pxInHome(home, "user", "--router", router, "register", "--same-as", site.addr("client"), "ada"); exit != 0 {
 				t.Fatalf("ada cannot log in: %s", out)
 			}
-			if out, exit := pxInHome(home, "people", "--router", router, "block", "bob"); exit == 0 {
+			if out, exit := pxInHome(home, "user", "--router", router, "block", "bob"); exit == 0 {
 				t.Errorf("ada is an operator again: %s", out)
 			}
 			if c.export == before && c.currentSecret {
-				restored.px("secret", "change")
+				restored.px("secret", "rotate")
 				if got := connectTo(t, "", router).Cluster(); got != identity {
 					t.Errorf("cluster identity after another rotation = %s, want %s", got, identity)
 				}

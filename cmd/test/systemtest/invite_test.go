@@ -13,37 +13,37 @@ func TestInvitationsAreListedAndRevoked(t *testing.T) {
 	dir, home := t.TempDir(), t.TempDir()
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
-	people := func(code int, want, args string) string {
+	run := func(code int, want, args string) string {
 		t.Helper()
-		return awaitOutput(t, home, code, want, append([]string{"people", "--router", router, "--data", dir}, strings.Fields(args)...)...)
+		return awaitOutput(t, home, code, want, append(strings.Fields(args), "--router", router, "--data", dir)...)
 	}
 	ada := newTerminal(t).client("ada", 140, 30, "--router", router, "--user", "ada", "--room", "general")
 	ada.seeRegistered("ada")
-	for _, args := range []string{"claim eve", "claim bob", "appoint ada", "appoint eve", "door invited"} {
-		people(0, "", args)
+	for _, args := range []string{"user register eve", "user register bob", "operator add ada", "operator add eve", "registration invited"} {
+		run(0, "", args)
 	}
-	invite := func(args string) string { return strings.Fields(people(0, "is valid for", args))[0] }
-	eves := invite("--user eve --places 50 invite")
+	invite := func(args string) string { return strings.Fields(run(0, "is valid for", args))[0] }
+	eves := invite("invite --user eve --uses 50")
 	var listed comms.Invitation
-	if err := json.Unmarshal([]byte(people(0, `"uses":50`, "--json invite list")), &listed); err != nil {
+	if err := json.Unmarshal([]byte(run(0, `"uses":50`, "invite list --json")), &listed); err != nil {
 		t.Fatal(err)
 	}
-	if out := people(0, "ID BY", "--user bob invite list"); strings.Contains(out, listed.ID) {
+	if out := run(0, "ID BY", "invite list --user bob"); strings.Contains(out, listed.ID) {
 		t.Errorf("bob sees eve's invitation:\n%s", out)
 	}
-	people(exitFailed, "you may not revoke the invitation", "--user bob invite revoke "+listed.ID)
+	run(exitFailed, "you may not revoke the invitation", "invite revoke --user bob "+listed.ID)
 
-	people(0, "", "block eve")
-	people(0, "suspended: its author is blocked", "invite list")
-	people(exitFailed, "revoked or suspended", "claim --code "+eves+" mia")
+	run(0, "", "user block eve")
+	run(0, "suspended: its author is blocked", "invite list")
+	run(exitFailed, "revoked or suspended", "user register --code "+eves+" mia")
 
 	ada.line("/newcomer list")
 	ada.seeText(listed.ID + " created by eve, 0 of 50 used")
 	ada.line("/newcomer revoke " + listed.ID)
 	ada.seeText("The invitation is revoked.")
-	people(0, "", "unblock eve")
-	people(0, "revoked", "invite revoke "+invite("invite"))
-	if out := people(0, "", "--json invite list"); out != "" {
+	run(0, "", "user unblock eve")
+	run(0, "revoked", "invite revoke "+invite("invite"))
+	if out := run(0, "", "invite list --json"); out != "" {
 		t.Errorf("after both were revoked, the list is %q", out)
 	}
 	audit := strings.Join(strings.Fields(awaitOutput(t, home, 0, "", "audit", "--router", router, "--data", dir)), " ")

@@ -22,10 +22,10 @@ func TestHostWithoutIPv4(t *testing.T) {
 		px send --router ::1 --room general hello
 		grep -qF 'hooks=http://[::1]:8082' log`
 	for name, args := range map[string][]string{
-		"defaults": {"--hooks", "localhost:8082", "--ssh", "127.0.0.1:2222"},
-		"wildcard": {"--listen", "[::]:8080", "--http", "[::]:8081", "--hooks", "[::]:8082", "--ssh", "[::]:2222", "--gossip", "[::]:7946", "--advertise", "::1"},
-		"no host":  {"--listen", ":8080", "--http", ":8081", "--hooks", ":8082", "--ssh", ":2222", "--gossip", ":7946", "--advertise", "::1"},
-		"image":    {"--listen", "0.0.0.0:8080", "--public", "[::1]:8080", "--hooks", "0.0.0.0:8082", "--ssh", "0.0.0.0:2222"},
+		"defaults": {"--webhook-listen", "localhost:8082", "--ssh", "127.0.0.1:2222"},
+		"wildcard": {"--listen", "[::]:8080", "--http", "[::]:8081", "--webhook-listen", "[::]:8082", "--ssh", "[::]:2222", "--gossip", "[::]:7946", "--advertise", "::1"},
+		"no host":  {"--listen", ":8080", "--http", ":8081", "--webhook-listen", ":8082", "--ssh", ":2222", "--gossip", ":7946", "--advertise", "::1"},
+		"image":    {"--listen", "0.0.0.0:8080", "--public", "[::1]:8080", "--webhook-listen", "0.0.0.0:8082", "--ssh", "0.0.0.0:2222"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

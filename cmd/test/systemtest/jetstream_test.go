@@ -36,7 +36,7 @@ func newNATSCluster(t testing.TB, log string) *natsCluster {
 
 func (a *natsCluster) start(command string, more ...string) *process {
 	a.t.Helper()
-	args := []string{command, "--data", a.t.TempDir(), "--secret-file", a.secret, "--gossip", "127.0.0.1:0", "--log", a.log}
+	args := []string{command, "--data", a.t.TempDir(), "--secret-file", a.secret, "--gossip", "127.0.0.1:0", "--store", a.log}
 	for _, addr := range a.join {
 		args = append(args, "--join", addr)
 	}
@@ -153,7 +153,7 @@ func TestUnusableNATSServerIsReported(t *testing.T) {
 	} {
 		data := t.TempDir()
 		starting.Go(func() {
-			_, errs, code := px("shard", "--name", "s1", "--data", data, "--gossip", "127.0.0.1:0", "--log", c.log)
+			_, errs, code := px("shard", "--name", "s1", "--data", data, "--gossip", "127.0.0.1:0", "--store", c.log)
 			if code != exitFailed || !strings.Contains(errs, c.want) || strings.Contains(errs, "wrong@") || strings.Contains(errs, "panic") {
 				t.Errorf("%s: exited with %d, %q; want it to contain %q", name, code, errs, c.want)
 			}

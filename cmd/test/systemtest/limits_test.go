@@ -24,7 +24,7 @@ func TestSendKeepsReadingWhileThrottled(t *testing.T) {
 	dir := t.TempDir()
 	const rate, slowed = 50, 600
 	const atOnce, lines = rate * app.BurstSeconds, rate*app.BurstSeconds + slowed
-	startShard(t, dir, "s1", "--talk-rate", fmt.Sprint(rate))
+	startShard(t, dir, "s1", "--rate-limit", fmt.Sprint(rate))
 	router := startRouter(t, dir)
 	ada := connectTo(t, "ada", router.addr("client"))
 	if err := ada.Join(t.Context(), "general", nil); err != nil {
@@ -74,7 +74,7 @@ func TestSendKeepsReadingWhileThrottled(t *testing.T) {
 func TestThrottledClientDoesNotDelayOthersAtRouter(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	startShard(t, dir, "s1", "--talk-rate", "2")
+	startShard(t, dir, "s1", "--rate-limit", "2")
 	addr := freeAddr(t)
 	start(t, "router", "--data", dir, "--listen", addr, "--http", "", "--gossip", "127.0.0.1:0", "--public", addr)
 	ada, eve := connectRestricted(t, "ada", addr), connectRestricted(t, "eve", addr)
@@ -118,8 +118,8 @@ func TestThrottledClientDoesNotDelayOthersAtRouter(t *testing.T) {
 func TestPerAddressLimits(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	startShard(t, dir, "s1", "--shared-address", "none")
-	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0", "--shared-address", "none")
+	startShard(t, dir, "s1", "--limit-exempt", "none")
+	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0", "--limit-exempt", "none")
 	addr := router.addr("client")
 	s := connectTo(t, "ada", addr)
 	made := 0
@@ -146,7 +146,7 @@ func TestPerAddressLimits(t *testing.T) {
 	if want := "limit of 100 new names"; why == nil || !strings.Contains(why.Error(), want) || names < 100 {
 		t.Errorf("after %d names: %v, want %s", names, why, want)
 	}
-	await(t, "px status with --shared-address", func() bool { // A shard that responds late is omitted.
+	await(t, "px status with --limit-exempt", func() bool { // A shard that responds late is omitted.
 		out, _, code := px("status", "--router", addr)
 		return code == 0 && strings.Contains(out, "--limit-exempt")
 	})

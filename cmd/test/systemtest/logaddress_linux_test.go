@@ -17,7 +17,7 @@ func TestLogsContainNoUserAddress(t *testing.T) {
 	c := newTLSCluster(t)
 	flags := append(c.flags(), "--log-level", "debug")
 	shard := startShard(t, c.dir, "s1", flags...)
-	router := start(t, append([]string{"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--hooks", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, flags...)...)
+	router := start(t, append([]string{"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--webhook-listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, flags...)...)
 	gateway := start(t, "ssh", "--router", router.addr("client"), "--data", c.dir, "--listen", "127.0.0.1:0", "--tls-ca", c.files.CA, "--log-level", "debug")
 	dial := func(addr string) *net.TCPConn {
 		nc, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(user)}}).Dial("tcp", addr)

@@ -73,7 +73,7 @@ func TestMain(m *testing.M) {
 			os.Unsetenv(name)
 		}
 	}
-	os.Setenv("PX_PATIENCE", commandTimeout.String())
+	os.Setenv("PX_REQUEST_TIMEOUT", commandTimeout.String())
 	if signal.Ignored(syscall.SIGHUP) { // as under nohup; px would inherit that
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	}

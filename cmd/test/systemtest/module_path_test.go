@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -60,8 +60,8 @@ func TestSoakChangedModulePath(t *testing.T) {
 // checkInstalledBinary starts a cluster with an installed px in an empty home directory, and exchanges messages.
 func checkInstalledBinary(t *testing.T, px string) {
 	t.Helper()
-	if out, err := exec.Command(px, "version").Output(); !strings.HasPrefix(string(out), "px "+app.Release+",") {
-		t.Errorf("px version: got %q, %v; want release %s", out, err, app.Release)
+	if out, err := exec.Command(px, "version").Output(); !strings.HasPrefix(string(out), "px "+comms.Release+",") {
+		t.Errorf("px version: got %q, %v; want release %s", out, err, comms.Release)
 	}
 	router := freeAddr(t)
 	cmd := exec.Command(px, "up", "--no-client", "--listen", router, "--http", "", "--gossip", "127.0.0.1:0")

@@ -90,7 +90,7 @@ func TestPanicEndsOnlyItsSession(t *testing.T) {
 	overSSH := func(window, terminal, user, key string) *pane {
 		return term.open(window, 100, 40, "TERM="+terminal+" "+strings.Join(s.ssh.ssh(user, key), " ")+"; cat")
 	}
-	created := awaitOutput(t, t.TempDir(), 0, "http", "hook", "--router", s.router, "--data", s.dir, "siren", "general")
+	created := awaitOutput(t, t.TempDir(), 0, "http", "webhook", "create", "--router", s.router, "--data", s.dir, "siren", "general")
 	hook := regexp.MustCompile(`http://\S+`).FindString(created)
 	request(t, "POST", hook, "", "the relay has started")
 	token := s.newToken(s.ada, "helpbot")

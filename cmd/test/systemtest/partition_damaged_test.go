@@ -64,7 +64,7 @@ func TestDamagedPartitionDoesNotAffectOthers(t *testing.T) {
 	if took := time.Since(start); took >= 30*time.Second { // how long px retries if storage only rejects requests
 		t.Errorf("it failed only after %s", took)
 	}
-	_, errs, code = px("export", "--data", dir, "--leave-out", fmt.Sprint(damaged), file)
+	_, errs, code = px("export", "--data", dir, "--skip-partition", fmt.Sprint(damaged), file)
 	if code != 0 || !strings.Contains(errs, fmt.Sprintf("px: partition %d was skipped", damaged)) || !strings.Contains(errs, " 2 records") {
 		t.Errorf("an export without it exited with %d: %s", code, errs)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/coder/websocket/wsjson"
 
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
@@ -131,23 +129,6 @@ func (w *workday) failOver() {
 	w.nodes[0].kill()
 }
 
-// useOlderClient reads and posts with the last release that has no profiles, groups or threads.
-func (w *workday) useOlderClient() {
-	old, home := released.Px(w.t, "d3cbf1ff"), w.t.TempDir()
-	code, err := w.users["ada"].NewDeviceCode(testContext(w.t))
-	w.must(err)
-	w.runIn(home, old, "", "user", "register", "--code", code, "ada")
-	for room, want := range map[string]string{w.group: "plan of bob", "launch": w.root.Content("answer one")} {
-		out := w.runIn(home, old, "", "tail", "--user", "ada", "--room", room, "--since", "0", "--no-follow")
-		if !strings.Contains(out, want) {
-			w.t.Errorf("the older client reads no %q in %s:\n%s", want, room, out)
-		}
-	}
-	// This client also follows the personal room, which holds the picture.
-	w.runIn(home, old, "an old plan\n", "client", "--user", "ada", "--room", w.group)
-	w.runIn(home, old, "", "send", "--user", "ada", "--room", "launch", "--reply-to", fmt.Sprint(w.root.Seq), "an old answer")
-}
-
 // TestSoakPeopleUnderEveryCondition checks a display name, a picture, a group and a thread after each condition. In
 // each case, bob then posts in the group and in the thread, and vic in the group.
 func TestSoakPeopleUnderEveryCondition(t *testing.T) {
@@ -185,10 +166,6 @@ func TestSoakPeopleUnderEveryCondition(t *testing.T) {
 		name: "private", hasProfile: true, apply: (*workday).makePrivate, group: unchangedGroup, thread: unchangedThread,
 	}, {
 		name: "failover", hasProfile: true, apply: (*workday).failOver, group: unchangedGroup, thread: unchangedThread,
-	}, {
-		name: "older client", hasProfile: true, apply: (*workday).useOlderClient,
-		group:  append([]string{"an old plan"}, unchangedGroup...),
-		thread: []string{"the question", "an old answer", ">4 replies</h2>"},
 	}} {
 		t.Run(c.name, func(t *testing.T) {
 			w := startWorkday(t)

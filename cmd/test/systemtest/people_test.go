@@ -15,13 +15,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/ops/admin"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/roles"
@@ -43,7 +41,7 @@ func startTeam(t *testing.T, dir string, shards []string, shardFlags ...string) 
 	for _, name := range shards {
 		c.nodes = append(c.nodes, startShard(t, dir, name, shardFlags...))
 	}
-	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--hooks", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
+	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--webhook-listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
 	c.nodes, c.router = append(c.nodes, router), router.addr("client")
 	awaitShards(t, c.router, len(shards))
 	return c
@@ -215,15 +213,14 @@ func TestLongPeopleAreFoundAndAdded(t *testing.T) {
 	}
 }
 
-// TestLongGroupWorksWithAnOlderClient also kills the group's shard.
-func TestLongGroupWorksWithAnOlderClient(t *testing.T) {
+// TestLongGroupWorks also kills the group's shard.
+func TestLongGroupWorks(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	c, home := startTeam(t, t.TempDir(), []string{"s1", "s2"}), t.TempDir()
 	c.users = registerUsers(t, c.router, "ada", "bob", "eve")
-	old := released.Px(t, "d3cbf1ff") // Building it must not count against the context's deadline.
 	ctx, ada, bob := testContext(t), c.users["ada"], c.users["bob"]
-	c.runIn(home, old, "", "user", "register", "cy")
+	c.runIn(home, pxBinary(), "", "user", "register", "cy")
 	if _, err := ada.CreateGroup(ctx, []string{"bob", "nobody"}); codeOfRefusal(err) != comms.CodeNotAllowed {
 		t.Errorf("a group with an unregistered name: %v", err)
 	}
@@ -266,15 +263,15 @@ func TestLongGroupWorksWithAnOlderClient(t *testing.T) {
 		t.Errorf("typing in a public room: %v", err)
 	}
 
-	// The older client's message brings the group back for bob, who has closed it.
+	// A message brings the group back for bob, who has closed it.
 	c.must(bob.SetFact(ctx, "@bob", comms.Fact{Key: comms.FactInvited + room}))
 	at, err := ada.Where(ctx, room)
 	c.must(err)
 	c.nodes[slices.Index([]string{"s1", "s2"}, at.Shard)].kill()
-	c.runIn(home, old, "", "send", "--user", "cy", "--room", room, "at one")
+	c.runIn(home, pxBinary(), "", "send", "--user", "cy", "--room", room, "at one")
 	await(t, "bob's second invitation", func() bool { return c.personal("bob", comms.FactInvited+room) == "cy" })
-	if out := c.runIn(home, old, "", "search", "--user", "cy", room, "lunch"); !strings.Contains(out, "lunch?") {
-		t.Errorf("the older client found %q", out)
+	if out := c.runIn(home, pxBinary(), "", "search", "--user", "cy", room, "lunch"); !strings.Contains(out, "lunch?") {
+		t.Errorf("the search found %q", out)
 	}
 
 	// A new session finds the group by its members.
@@ -289,8 +286,8 @@ func TestLongGroupWorksWithAnOlderClient(t *testing.T) {
 	}
 }
 
-// TestLongProfileSurvivesRestoreAndRollbackUntilDeletion follows one account's names and pictures.
-func TestLongProfileSurvivesRestoreAndRollbackUntilDeletion(t *testing.T) {
+// TestLongProfileSurvivesRestoreUntilDeletion follows one account's names and pictures.
+func TestLongProfileSurvivesRestoreUntilDeletion(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	c := startTeam(t, t.TempDir(), []string{"s1"})
@@ -313,22 +310,6 @@ func TestLongProfileSurvivesRestoreAndRollbackUntilDeletion(t *testing.T) {
 	files, rooms, dir := t.TempDir(), filepath.Join(t.TempDir(), "rooms.jsonl"), t.TempDir()
 	mustPx(t, 0, "export", "--data", c.dir, "--files", files, rooms)
 	mustPx(t, 0, "import", "--data", dir, "--files", files, rooms)
-
-	// The last release rewrites the account twice.
-	old := released.Px(t, "d3cbf1ff")
-	shard, err := launch(t, exec.Command(old, "shard", "--data", dir, "--name", "s1", "--gossip", "127.0.0.1:0"))
-	c.must(err)
-	router, err := launch(t, exec.Command(old, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0"))
-	c.must(err)
-	for _, change := range []string{"block", "unblock"} {
-		await(t, "the older release to "+change+" ada", func() bool {
-			return exec.Command(old, "user", change, "--data", dir, "--router", router.addr("client"), "ada").Run() == nil
-		})
-	}
-	for _, node := range []*process{router, shard} {
-		node.signal(syscall.SIGTERM)
-		<-node.exited
-	}
 
 	c = startTeam(t, dir, []string{"s1"})
 	guest := connectTo(t, "", c.router)

@@ -63,7 +63,7 @@ func TestLongPermissionsOverEveryAccessMethod(t *testing.T) {
 	}
 	c.tryToLiftOwnMute()
 	rightstest.CheckWays(t, false, ways...)
-	c.must(c.shell("people", "--data", c.dir, "door", "shut"))
+	c.must(c.shell("registration", "--data", c.dir, "shut"))
 	for _, way := range ways[:2] {
 		await(t, "closed registration", func() bool { return way.Read(rightstest.Guest) != nil && way.Post("account") != nil })
 	}
@@ -77,7 +77,7 @@ func startAccessCluster(t *testing.T) *accessCluster {
 		keys: map[string]ed25519.PrivateKey{}, signers: map[string]ssh.Signer{}, webhooks: map[string]client.Hook{}, readers: map[string]client.Hook{},
 	}
 	startShard(t, c.dir, "s1")
-	router := start(t, "router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", "127.0.0.1:0")
+	router := start(t, "router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0")
 	start(t, "router", "--data", c.dir, "--listen", c.relay, "--public", c.relay, "--http=", "--gossip", "127.0.0.1:0")
 	c.router, c.http = router.addr("client"), router.addr("hooks")
 	c.ssh = start(t, "ssh", "--router", c.router, "--data", c.dir, "--listen", "127.0.0.1:0").addr("ssh")
@@ -93,7 +93,7 @@ func (c *accessCluster) must(err error) {
 
 // register creates an account with a key for clients, an SSH key, a webhook and a read token.
 func (c *accessCluster) register(user string) {
-	await(c.t, "the account "+user, func() bool { return c.shell("people", "claim", user) == nil })
+	await(c.t, "the account "+user, func() bool { return c.shell("user", "register", user) == nil })
 	var err error
 	c.keys[user], err = profile.ReadKey(c.keyFile(user))
 	c.must(err)
@@ -113,7 +113,7 @@ func (c *accessCluster) register(user string) {
 	conn.Close()
 }
 
-// keyFile returns the file that px people claim has made.
+// keyFile returns the file that px user register has made.
 func (c *accessCluster) keyFile(user string) string {
 	files, err := filepath.Glob(filepath.Join(c.home, "positivity-exchange", "keys", user+"_*"))
 	if err != nil || len(files) != 1 {
@@ -125,7 +125,7 @@ func (c *accessCluster) keyFile(user string) string {
 // apply performs a step of a rightstest.User.
 func (c *accessCluster) apply(user, step string) {
 	if step == rightstest.Drop {
-		c.must(c.shell("room", "--user", user, "general", "none", user))
+		c.must(c.shell("room", "--user", user, "general", "reset", user))
 		return
 	}
 	word := strings.NewReplacer(comms.RoleMuted, "mute", comms.RoleBanned, "ban").Replace(step)

@@ -7,7 +7,7 @@ func TestPowerCutAfterRegistration(t *testing.T) {
 	router, d := useSharedCluster(t, "kept").router, newDisk(t)
 	t.Parallel()
 	await(t, "wanda has her name", func() bool {
-		_, code := pxInHome(d.dir, "people", "--router", router, "claim", "wanda")
+		_, code := pxInHome(d.dir, "user", "--router", router, "register", "wanda")
 		return code == 0
 	})
 	d.cut()

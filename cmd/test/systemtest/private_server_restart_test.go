@@ -72,7 +72,7 @@ func TestLongPrivateServerStaysClosedDuringRestartAndRotation(t *testing.T) {
 		router = start(t, routerArgs...)
 		run("merger", "rooms")
 	}
-	run("", "secret", "change")
+	run("", "secret", "rotate")
 	run("access: private", "access")
 	if stop() == 0 {
 		t.Error("the stranger never reached the router")

@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -21,12 +20,10 @@ import (
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/cmd/internal/app"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/testkit/testlevel"
-	"positivity-exchange/shard/roomlog"
 )
 
 // confidential matches the room, topic, username and message that TestPrivateServer hides.
@@ -224,7 +221,7 @@ func TestPrivateServer(t *testing.T) {
 	t.Parallel()
 	dir, relay, home := t.TempDir(), freeAddr(t), t.TempDir()
 	shard := startShard(t, dir, "s1")
-	router := start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--hooks", "127.0.0.1:0")
+	router := start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0")
 	start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", relay, "--public", relay, "--http=")
 	addr := router.addr("client")
 	run := func(want, line string) string {
@@ -390,30 +387,18 @@ func TestSimultaneousUsesOfTheSetupLinkCreateOneOperator(t *testing.T) {
 	}
 }
 
-// TestLongPrivateServerKeepsTheLastReleaseOut also removes the accounts, as a partial restore would.
-func TestLongPrivateServerKeepsTheLastReleaseOut(t *testing.T) {
+// TestLongServerIsPrivateWithoutItsSettings removes the accounts, as a partial restore would.
+func TestLongServerIsPrivateWithoutItsSettings(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()
-	previous := func() *exec.Cmd {
-		return exec.Command(released.Px(t, "d3cbf1ff"), "router", "--name", "old", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--http=")
-	}
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir)
-	old, err := launch(t, previous())
-	if err != nil {
-		t.Fatal(err, old.log())
-	}
 	access := func(code int, want string, args ...string) {
 		t.Helper()
 		awaitOutput(t, home, code, want, append([]string{"access", "--router", router.addr("client"), "--data", dir}, args...)...)
 	}
-	access(exitFailed, "router old runs an older version", "private")
-	old.kill()
-	access(0, "version 5", "--recovery", "operators")
+	access(0, "", "--recovery", "operators")
 	access(0, "access: public recovery: operators")
-	if _, errs, code := runCommand(previous()); code == 0 || !strings.Contains(errs, fmt.Sprint("has schema ", roomlog.Version5)) {
-		t.Errorf("the last release: got %d, %s", code, errs)
-	}
 
 	router.kill()
 	shard.kill()

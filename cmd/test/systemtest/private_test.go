@@ -1,16 +1,10 @@
 package systemtest
 
 import (
-	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
-
-	"positivity-exchange/cmd/test/released"
-	"positivity-exchange/comms"
-	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // TestDirectMessagesAndPrivateRoomInScripts has two users exchange direct messages, and three use a private room. A removed member can
@@ -33,8 +27,8 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	for _, user := range []string{"fay", "gil", "hob"} {
 		home[user] = t.TempDir()
 		await(t, user+" claims a name", func() bool {
-			out, code := run(user, "people", "claim", user)
-			return code == 0 && strings.Contains(out, "your own")
+			out, code := run(user, "user", "register", user)
+			return code == 0 && strings.Contains(out, "registered ")
 		})
 	}
 	tail := exec.Command(pxBinary(), "tail", "--router", c.router, "--direct", "--user", "gil", "--count", "2")
@@ -64,7 +58,7 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	board := strings.TrimSpace(step("fay", 0, "board~", "create", "--user", "fay", "--private", "--invite", "gil,hob", "board"))
 	step("fay", 0, `"room.`+board+`"`, "tail", "--user", "fay", "--room", "@fay", "--no-follow", "--json") // her room list
 	step("hob", 0, "", "send", "--user", "hob", "--room", board, "I am in")
-	step("hob", 0, "", "room", "--data", c.dir, board, "none", "hob") // as an operator
+	step("hob", 0, "", "room", "--data", c.dir, board, "reset", "hob") // as an operator
 	step("hob", 0, "fay", "room", "--data", c.dir, board)
 	step("hob", exitFailed, "there is no room #"+board, "send", "--user", "hob", "--room", board, "still?")
 	step("gil", 0, "I am in", "tail", "--user", "gil", "--room", board, "--no-follow")
@@ -73,54 +67,5 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	}
 	if out, _, code := px("export", "--data", c.dir, "-"); code != 0 || !strings.Contains(out, "I am in") || !strings.Contains(out, "fay+gil") {
 		t.Errorf("an operator's export exited with %d, and has %d bytes", code, len(out))
-	}
-}
-
-// TestLongReleasedProgramsAreUnaffectedByPrivateRooms checks that old clients miss no public message and see no private one.
-func TestLongReleasedProgramsAreUnaffectedByPrivateRooms(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	reader := released.Build(t, releasedReader)
-	dir := t.TempDir()
-	startShard(t, dir, "s1")
-	router := startRouter(t, dir).addr("client")
-	people := registerUsers(t, router, "ada", "bob")
-	ada, ctx, board := people["ada"], t.Context(), comms.NewPrivateRoom("board")
-	for _, s := range people {
-		go func() {
-			for range s.Events() {
-			}
-		}()
-	}
-	if err := ada.Join(ctx, "go", nil); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := ada.Send(ctx, "go", "the start"); err != nil {
-		t.Fatal(err)
-	}
-	old := exec.Command(reader, router, "go")
-	var out strings.Builder
-	old.Stdout, old.Stderr = &out, &out
-	if err := old.Start(); err != nil {
-		t.Fatal(err)
-	}
-	err := errors.Join(ada.Join(ctx, "@ada", nil), ada.Join(ctx, "ada+bob", nil), ada.Create(ctx, board, ""), ada.Join(ctx, board, nil), ada.Invite(ctx, "bob", board))
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := "message 1 the start\n"
-	for i := range 20 {
-		for _, room := range []string{"ada+bob", board, "go"} {
-			if _, err := ada.Send(ctx, room, fmt.Sprint("in ", room, " ", i)); err != nil {
-				t.Fatal(err)
-			}
-		}
-		want += fmt.Sprintf("message %d in go %d\n", i+2, i)
-	}
-	if _, err := ada.Send(ctx, "go", "the end"); err != nil {
-		t.Fatal(err)
-	}
-	if err := old.Wait(); err != nil || out.String() != want+"message 22 the end\n" {
-		t.Errorf("the released program ended with %v and printed\n%s", err, out.String())
 	}
 }

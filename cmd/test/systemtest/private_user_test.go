@@ -13,7 +13,7 @@ func TestPrivateRoomCommandsDefaultToClientUser(t *testing.T) {
 	router, pia := useSharedCluster(t).router, t.TempDir()
 	t.Parallel()
 	await(t, "pia claims her name", func() bool {
-		_, code := pxInHome(pia, "people", "--router", router, "claim", "pia")
+		_, code := pxInHome(pia, "user", "--router", router, "register", "pia")
 		return code == 0
 	})
 	out, code := pxInHome(pia, "create", "--router", router, "--user", "pia", "--private", "board")

@@ -34,7 +34,7 @@ func startTraceStore(t *testing.T, onNATS bool, export string) *traceStore {
 	s.open = func() (roomlog.Log, error) { return sqlitelog.Open(s.dir, sqlitelog.Options{}) }
 	if onNATS {
 		server := natstest.Start(t, natstest.Config{})
-		s.storage, s.dir = append(s.storage, "--log", server.URL()), server.Config.Dir
+		s.storage, s.dir = append(s.storage, "--store", server.URL()), server.Config.Dir
 		s.open = func() (roomlog.Log, error) {
 			return jetstreamlog.Open(jetstreamlog.Options{
 				URL: server.URL(), Cluster: "px", Partitions: membership.Partitions,
@@ -63,9 +63,9 @@ func (s *traceStore) run(args ...string) string {
 	return out
 }
 
-func (s *traceStore) people(args ...string) string {
+func (s *traceStore) manage(args ...string) string {
 	s.t.Helper()
-	return s.run(append(append([]string{"people", "--router", s.router()}, s.storage...), args...)...)
+	return s.run(slices.Concat(args, []string{"--router", s.router()}, s.storage)...)
 }
 
 func (s *traceStore) export(to string) string {
@@ -147,14 +147,14 @@ func TestLongPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
 				s.export(export)
 				s = startTraceStore(t, c.onNATS, export)
 			}
-			hers := s.people("export", "ada")
+			hers := s.manage("user", "export", "ada")
 			for text, want := range map[string]bool{adaPrefix + " first": true, adaPrefix + " replaced": true, adaPrefix + " topic of expiring": true, "bob's first": false, "bob's garden": false, "bob's topic": false} {
 				if strings.Contains(hers, text) != want {
 					t.Errorf("ada's export has %q: %v, want %v\n%s", text, !want, want, hers)
 				}
 			}
 
-			s.people(c.command, "ada")
+			s.manage(c.command, "ada")
 			left := s.export("-")
 			for text, want := range map[string]bool{
 				adaPrefix: false, "🌈": false, "🦄": false, "👍": true, "bob: who comes along?": true,

@@ -13,16 +13,16 @@ func TestLongPurgeHandlesAwkwardNames(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	s := newScripted(t)
-	s.expect("people keep friend", 0, "")
+	s.expect("user reserve friend", 0, "")
 	s.expect("send --room general --user friend welcome", 0, "")
 	names := []string{strings.Repeat("x", 32), "troll-1", "troll1", "tro11l", "people", "-dash", "plain", "e-v-e"}
 	for _, name := range names {
 		s.expect("send --room general --user "+name+" spam", 0, "")
 		s.expect("react --user "+name+" general 1 :eggplant:", 0, "")
 	}
-	s.otherDevice().eventually("people claim eve", "") // From now on, e-v-e looks like an account.
+	s.otherDevice().eventually("user register eve", "") // From now on, e-v-e looks like an account.
 	for range 2 {
-		s.expect("people out", 0, "9 names put out")
+		s.expect("purge", 0, "purged 9 users")
 	}
 	if out := s.expect("tail --no-follow --json --room general --user friend", 0, "welcome"); strings.Contains(out, "spam") || strings.Contains(out, `"reactions"`) {
 		t.Errorf("messages or reactions are left:\n%s", out)
@@ -30,17 +30,17 @@ func TestLongPurgeHandlesAwkwardNames(t *testing.T) {
 	for _, name := range names {
 		s.expect("send --room general --user "+name+" back", exitFailed, "blocked")
 	}
-	s.expect("people out px", exitUsage, "px")
-	s.expect("people unblock "+names[0], 0, "")
+	s.expect("purge px", exitUsage, "px")
+	s.expect("user unblock "+names[0], 0, "")
 	s.eventually("send --room general --user "+names[0]+" sorry", "")
 }
 
 func TestPurgeAfterARouterRestart(t *testing.T) {
 	t.Parallel()
 	s := newScripted(t)
-	s.eventually("people claim eve", "")
-	s.expect("people keep bot", 0, "")
-	s.expect("hook alerts general", 0, "")
+	s.eventually("user register eve", "")
+	s.expect("user reserve bot", 0, "")
+	s.expect("webhook create alerts general", 0, "")
 	for user, text := range map[string]string{"eve": "spam", "troll": "spam", "bot": "useful"} {
 		s.eventually("send --room general --user "+user+" "+text, "")
 	}
@@ -48,15 +48,15 @@ func TestPurgeAfterARouterRestart(t *testing.T) {
 	<-s.router.exited
 	s.startRouter()
 
-	s.eventually("people arrivals", "guest, login not recorded")
-	s.expect("people out --address 127.0.0.1", exitFailed, "because a router restarted: eve troll")
-	s.expect("people out", 0, "2 users (eve, troll)")
+	s.eventually("user logins", "guest, login not recorded")
+	s.expect("purge --address 127.0.0.1", exitFailed, "because a router restarted: eve troll")
+	s.expect("purge", 0, "2 users (eve, troll)")
 	if out := s.expect("tail --no-follow --room general --user bot", 0, "useful"); strings.Contains(out, "spam") {
 		t.Errorf("spam is left:\n%s", out)
 	}
 }
 
-// TestPurgeReportsGuestsOfALostRouter checks that px people out does not guess when the remaining router has been running
+// TestPurgeReportsGuestsOfALostRouter checks that px purge does not guess when the remaining router has been running
 // all the time: such a guest could also have been connected for days.
 func TestPurgeReportsGuestsOfALostRouter(t *testing.T) {
 	t.Parallel()
@@ -76,8 +76,8 @@ func TestPurgeReportsGuestsOfALostRouter(t *testing.T) {
 	}
 	troll.Close()
 	lost.kill()
-	if out := s.expect("people out", exitFailed, "1 name put out"); !strings.Contains(out, "restarted: troll") {
+	if out := s.expect("purge", exitFailed, "purged 1 user"); !strings.Contains(out, "restarted: troll") {
 		t.Errorf("got %q, want troll to be reported", out)
 	}
-	s.expect("people out troll", 0, "1 message")
+	s.expect("purge troll", 0, "1 message")
 }

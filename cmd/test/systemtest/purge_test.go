@@ -110,11 +110,11 @@ func TestSoakInviteOnlyRegistrationStopsRaid(t *testing.T) {
 func testInviteOnlyRegistrationStopsRaid(t *testing.T, names, guests int) {
 	t.Parallel()
 	dir := t.TempDir()
-	startShard(t, dir, "s1", "--shared-address", "none")
+	startShard(t, dir, "s1", "--limit-exempt", "none")
 	router := startRouter(t, dir).addr("client")
 	ada := connectWithKey(t, "ada", newKey(t), router)
 	drainEvents(ada)
-	if out, errs, code := px("people", "--router", router, "--data", dir, "door", "invited"); code != 0 {
+	if out, errs, code := px("registration", "--router", router, "--data", dir, "invited"); code != 0 {
 		t.Fatal(out, errs)
 	}
 	await(t, "the door", func() bool {
@@ -133,7 +133,7 @@ func testInviteOnlyRegistrationStopsRaid(t *testing.T, names, guests int) {
 	}
 }
 
-// latencyProbe records the send latency of ordinary users in two phases: before and during px people out.
+// latencyProbe records the send latency of ordinary users in two phases: before and during px purge.
 type latencyProbe struct {
 	mu    sync.Mutex
 	phase int
@@ -179,8 +179,8 @@ func TestSoakPurgeUndoesRaid(t *testing.T) {
 func testPurgeUndoesRaid(t *testing.T, rooms, people, names, guests int) {
 	t.Parallel()
 	dir := t.TempDir()
-	startShard(t, dir, "s1", "--shared-address", "none")
-	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0", "--shared-address", "none").addr("client")
+	startShard(t, dir, "s1", "--limit-exempt", "none")
+	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0", "--limit-exempt", "none").addr("client")
 	r := &raiders{t: t, router: router, victim: "ada"}
 	ada := connectWithKey(t, "ada", newKey(t), router)
 	drainEvents(ada)
@@ -223,18 +223,18 @@ func testPurgeUndoesRaid(t *testing.T, rooms, people, names, guests int) {
 		r.blocked.Wait()
 		allOut <- time.Since(began)
 	}()
-	args := []string{"people", "--router", router, "--data", dir, "--why", "raid", "--last", "10m"}
+	args := []string{"purge", "--router", router, "--data", dir, "--reason", "raid", "--last", "10m"}
 	for i := range 5 {
 		args = append(args, "--address", fmt.Sprint("127.0.0.", 2+i))
 	}
-	out, errs, code := px(append(args, "out")...)
-	if code != 0 || !strings.Contains(out, fmt.Sprint(names+guests, " names put out")) {
-		t.Errorf("px people out: %d, %q, %q", code, out, errs)
+	out, errs, code := px(args...)
+	if code != 0 || !strings.Contains(out, fmt.Sprint("purged ", names+guests, " users")) {
+		t.Errorf("px purge: %d, %q, %q", code, out, errs)
 	}
 	t.Logf("it took %s, and others' words %s at p99, before %s: %s", time.Since(began).Round(time.Millisecond), others.next(), before, errs)
 	stopTalk()
-	if _, errs, _ := px(append(args, "out", "Eve-0")...); !strings.Contains(errs, "blocks 1 user (eve-0)") {
-		t.Errorf("px people out does not take capitals: %q", errs)
+	if _, errs, _ := px(append(args, "Eve-0")...); !strings.Contains(errs, "blocks 1 user (eve-0)") {
+		t.Errorf("px purge does not take capitals: %q", errs)
 	}
 	if left := strings.Count(export(), spamMarker); left > 0 {
 		t.Errorf("%d texts of theirs are left", left)
@@ -243,8 +243,8 @@ func testPurgeUndoesRaid(t *testing.T, rooms, people, names, guests int) {
 		await(t, fmt.Sprint("end of raider ", i), func() bool { return s == nil || s.Join(t.Context(), r.rooms[0], nil) != nil })
 	}
 	t.Logf("all were out after %s", <-allOut)
-	if known, _, _ := px("people", "--data", dir, "list"); strings.Count(known, "  blocked until 20") != guests || strings.Count(known, "1 key, blocked\n") != names {
-		t.Errorf("px people list does not tell who is blocked for how long:\n%s", known)
+	if known, _, _ := px("user", "--data", dir, "list"); strings.Count(known, "  blocked until 20") != guests || strings.Count(known, "1 device, blocked\n") != names {
+		t.Errorf("px user list does not tell who is blocked for how long:\n%s", known)
 	}
 	listed, _, _ := px("rooms", "--router", router)
 	for i := range rooms {

@@ -38,7 +38,7 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 		}
 	}
 	const greeting = "px will notify you here about mentions of ada and direct messages to ada."
-	dir, flags := t.TempDir(), []string{"--phones", strings.TrimPrefix(topic.URL, "http://"), "--phone-pause", "2s"}
+	dir, flags := t.TempDir(), []string{"--push-host", strings.TrimPrefix(topic.URL, "http://"), "--push-delay", "2s"}
 	shards := map[string]*process{"s1": startShard(t, dir, "s1", flags...), "s2": startShard(t, dir, "s2", flags...)}
 	router := startRouter(t, dir).addr("client")
 	bob := connectWithKey(t, "bob", newKey(t), router)
@@ -137,7 +137,7 @@ func TestPushFailuresAreShownWithoutTokens(t *testing.T) {
 	if err := os.WriteFile(tokens, fmt.Appendf(nil, "%s %s\n", server.URL, operatorToken), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	shard := startShard(t, dir, "s1", "--phones", host, "--push-token-file", tokens, "--log-level", "debug")
+	shard := startShard(t, dir, "s1", "--push-host", host, "--push-token-file", tokens, "--log-level", "debug")
 	router := startRouter(t, dir).addr("client")
 	ada := newTerminal(t).client("ada", 200, 30, "--router", router, "--user", "ada", "--room", "general")
 	ada.seeRegistered("ada")

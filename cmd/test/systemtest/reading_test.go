@@ -17,7 +17,6 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/roomlist"
@@ -244,8 +243,7 @@ func (d *releaseData) scanPersonalRoom(scans int, check func(*bubbleCluster, *cl
 	})
 }
 
-// checkTrimmedPersonalRoom reads the trimmed room and its export, with this version and with 0.9.0, the last release
-// that does not trim.
+// checkTrimmedPersonalRoom reads the trimmed room and its export.
 func checkTrimmedPersonalRoom(d *releaseData) {
 	d.scanPersonalRoom(3, func(c *bubbleCluster, _ *client.Session) {
 		info, records := c.personalRoom("ada")
@@ -255,19 +253,16 @@ func checkTrimmedPersonalRoom(d *releaseData) {
 	})
 	d.expect("export --data m4 --files files rooms.jsonl")
 	d.expect("import --data imported --files files rooms.jsonl")
-	for _, program := range []string{pxBinary(), released.Px(d, "e6515b58")} {
-		for _, data := range []string{"m4", "imported"} {
-			d.Run(data, func(t *testing.T) {
-				d := &releaseData{T: t, dir: d.dir, router: freeAddr(t)}
-				up := d.command("server", "up --no-client --http off --gossip 127.0.0.1:0 --data "+data+" --listen "+d.router)
-				up.Path = program
-				if _, _, err := spawn(t, up); err != nil {
-					t.Fatal(err)
-				}
-				d.awaitPort(d.router)
-				d.expectPersonalRoom()
-			})
-		}
+	for _, data := range []string{"m4", "imported"} {
+		d.Run(data, func(t *testing.T) {
+			d := &releaseData{T: t, dir: d.dir, router: freeAddr(t)}
+			up := d.command("server", "up --no-client --http off --gossip 127.0.0.1:0 --data "+data+" --listen "+d.router)
+			if _, _, err := spawn(t, up); err != nil {
+				t.Fatal(err)
+			}
+			d.awaitPort(d.router)
+			d.expectPersonalRoom()
+		})
 	}
 }
 

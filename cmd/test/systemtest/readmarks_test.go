@@ -104,7 +104,7 @@ func TestReadMarksSyncAcrossDevices(t *testing.T) {
 	desk, laptop := newTerminal(t), newTerminal(t)
 	home := func(term *terminal) string { return strings.TrimPrefix(term.env[0], "XDG_STATE_HOME=") }
 	await(t, "mona claims a name", func() bool {
-		_, code := pxInHome(home(desk), "people", "--router", router, "claim", "mona")
+		_, code := pxInHome(home(desk), "user", "--router", router, "register", "mona")
 		return code == 0
 	})
 	if err := os.CopyFS(home(laptop), os.DirFS(home(desk))); err != nil { // copies the key

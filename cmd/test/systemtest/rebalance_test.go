@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"context"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/resources/testkit/testlevel"
 )
@@ -42,7 +40,7 @@ func keepBusy(t *testing.T, router string, rooms []string) (stop func()) {
 	})
 }
 
-func TestLongRebalanceMovesBusyRoomsForAllReleases(t *testing.T) {
+func TestLongRebalanceMovesBusyRooms(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()
@@ -80,14 +78,6 @@ func TestLongRebalanceMovesBusyRoomsForAllReleases(t *testing.T) {
 	see(0, "Waiting: there is too little load", "top --once")
 	awaitMetric(t, router, `px_partition_placed\{name="s2",.*reason="load"\} 1`)
 	awaitMetric(t, router, `px_auto_rebalance 1`)
-
-	old, err := launch(t, exec.Command(released.Px(t, "1f0ee72c"), "router", "--name", "old", "--data", dir,
-		"--listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0", "--http="))
-	if err != nil {
-		t.Fatal(err, old.log())
-	}
-	table, _, _ := strings.Cut(see(0, "table", "status"), "\n")
-	awaitOutput(t, home, 0, table, "status", "--router", old.addr("client"))
 
 	see(exitUsage, "dry-run", "rebalance reset --dry-run")
 	see(0, "dropped", "rebalance reset")

@@ -23,34 +23,34 @@ func TestRegistrationPolicyRestrictsNewUsers(t *testing.T) {
 		})
 		return out
 	}
-	people := func(words ...string) []string {
-		return append([]string{"people", "--router", router, "--data", dir}, words...)
+	operator := func(words ...string) []string {
+		return append(words, "--router", router, "--data", dir)
 	}
 	send := func(user string) []string {
 		return []string{"send", "--router", router, "--user", user, "--room", "general", "hi"}
 	}
-	step(founder, 0, "your own", "people", "--router", router, "claim", "ada")
-	step(founder, 0, "", people("appoint", "ada")...)
+	step(founder, 0, "registered ", "user", "--router", router, "register", "ada")
+	step(founder, 0, "", operator("operator", "add", "ada")...)
 	eve := connectTo(t, "eve", router)
 	drainEvents(eve)
 	if err := eve.Join(t.Context(), "general", nil); err != nil {
 		t.Fatal(err)
 	}
-	step(founder, 0, "", "people", "--router", router, "--user", "ada", "--for", "1h", "door", "invited")
-	step(founder, 0, "invited (names are new until they are 24h old), open again 20", people("door")...)
+	step(founder, 0, "", "registration", "--router", router, "--user", "ada", "--for", "1h", "invited")
+	step(founder, 0, "invited (names are new until they are 24h old), open again 20", operator("registration")...)
 	step(friend, exitFailed, "guests have read-only access for the next 60 minutes", send("eve")...)
-	step(friend, exitFailed, "registration requires an invitation", "people", "--router", router, "claim", "mia")
+	step(friend, exitFailed, "registration requires an invitation", "user", "--router", router, "register", "mia")
 	if _, err := eve.History(t.Context(), comms.History{Room: "general", From: 1, Limit: 1}); err != nil {
 		t.Errorf("a guest cannot read: %v", err)
 	}
-	code := strings.Fields(step(founder, 0, "valid for 2 new accounts", people("--places", "2", "invite")...))[0]
-	step(friend, 0, "your own", "people", "--router", router, "claim", "--code", code, "mia")
+	code := strings.Fields(step(founder, 0, "valid for 2 new accounts", operator("invite", "--uses", "2")...))[0]
+	step(friend, 0, "registered ", "user", "--router", router, "register", "--code", code, "mia")
 	step(friend, 0, "", send("mia")...)
 	step(founder, 0, "", send("ada")...)
-	step(founder, 0, "", people("door", "shut")...)
+	step(founder, 0, "", operator("registration", "closed")...)
 	step(friend, exitFailed, "registration is closed; ask an operator for access", send("gus")...)
-	step(friend, exitFailed, "registration is closed", "people", "--router", router, "claim", "tom")
-	step(founder, 0, "", people("door", "open")...)
+	step(friend, exitFailed, "registration is closed", "user", "--router", router, "register", "tom")
+	step(founder, 0, "", operator("registration", "open")...)
 	step(friend, 0, "", send("gus")...)
 	step(founder, 0, "set the door to shut", "audit", "--router", router, "--data", dir)
 }

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
@@ -17,14 +16,14 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 	t.Parallel()
 	secret := newScripted(t)
 	ada, bob, guest := secret.otherDevice(), secret.otherDevice(), secret.otherDevice()
-	ada.eventually("people claim ada", "")
-	bob.eventually("people claim bob", "")
-	secret.expect("people appoint ada", 0, "")
+	ada.eventually("user register ada", "")
+	bob.eventually("user register bob", "")
+	secret.expect("operator add ada", 0, "")
 	ada.expect("create --user ada talk", 0, "")
 	secret.expect("send --user eve --room talk spam", 0, "")
 	seq := strings.Split(strings.Split(ada.expect("send --json --user ada --room talk hello", 0, ""), `"seq":`)[1], ",")[0]
-	secret.expect("people door shut --young 1ms", 0, "")
-	guest.eventually("people door", "shut")
+	secret.expect("registration closed --min-age 1ms", 0, "")
+	guest.eventually("registration", "closed")
 	ada.eventually("audit --user ada", "door")
 	private := strings.TrimSpace(ada.expect("create --user ada --private board", 0, "board~"))
 	startShard(t, secret.dir, "s2")
@@ -32,7 +31,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 
 	// These commands start servers, generate load as guests, or connect to no router.
 	tested := map[string]bool{"up": true, "demo": true, "shard": true, "router": true, "ssh": true, "web": true, "stress": true, "export": true, "import": true, "version": true, "manual": true}
-	tested["help"], tested["completion"], tested["user enable-accounts"], tested["machine"] = true, true, true, true
+	tested["help"], tested["completion"], tested["machine"] = true, true, true
 	tested["setup"], tested["backup"] = true, true
 	const rejected = "registration is closed"
 	for _, c := range []struct {
@@ -50,7 +49,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{guest, "send --room talk hi", exitFailed, "--user NAME"},
 		{guest, "tail --room talk", exitFailed, "--user NAME"},
 		{guest, "create other", exitFailed, "--user NAME"},
-		{guest, "people claim carol", exitFailed, rejected},
+		{guest, "user register carol", exitFailed, rejected},
 
 		{ada, "where talk --user ada", 0, "served by"},
 		{ada, "room talk --user ada", 0, "ada"},
@@ -73,13 +72,13 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{ada, "bot revoke helpbot token --user ada", 0, ""},
 		{ada, "top --once --user ada", 0, "s1"},
 		{ada, "delete --user ada talk --from eve --last 1h", 0, "1 message"},
-		{ada, "people device ada", 0, "works once"},
-		{ada, "people devices ada", 0, "this one"},
-		{ada, "people export ada", 0, "hello again"},
-		{ada, "people block eve --user ada", 0, ""},
-		{ada, "people unclaim ada", exitFailed, "ada"},
-		{bob, "people delete bob", 0, "undelete"},
-		{bob, "people undelete bob", 0, "stays"},
+		{ada, "device add ada", 0, "works once"},
+		{ada, "device list ada", 0, "this device"},
+		{ada, "user export ada", 0, "hello again"},
+		{ada, "user block eve --user ada", 0, ""},
+		{ada, "user unregister ada", exitFailed, "ada"},
+		{bob, "user delete bob", 0, "undelete"},
+		{bob, "user undelete bob", 0, "cancelled the deletion"},
 
 		{secret, "where talk", 0, "served by"},
 		{secret, "room talk", 0, "ada"},
@@ -89,24 +88,24 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{bob, "search talk hello --user bob", exitFailed, "banned"},
 		{ada, "send --user ada --room zoo hello", 0, ""},
 		{bob, "search --all hello --user bob", 0, "1 found"},
-		{secret, "hook alerts talk", 0, "/hook/"},
+		{secret, "webhook create alerts talk", 0, "/hook/"},
 		{secret, "hook --read alerts talk", 0, "Bearer"},
-		{secret, "hook alerts nowhere", exitFailed, "there is no room"},
-		{secret, "people devices alerts", 0, "hook-talk"},
-		{secret, "people remove alerts hook-talk", 0, ""},
+		{secret, "webhook create alerts nowhere", exitFailed, "there is no room"},
+		{secret, "device list alerts", 0, "hook-talk"},
+		{secret, "device remove alerts hook-talk", 0, ""},
 		{secret, "top --once", 0, "s1"},
 		{secret, "audit", 0, "door"},
 		{secret, "delete talk " + seq, 0, ""},
-		{secret, "people invite list", 0, ""},
-		{secret, "people keep bot", 0, ""},
-		{secret, "people unkeep bot", 0, ""},
-		{secret, "people unblock eve", 0, ""},
-		{secret, "people dismiss ada", 0, ""},
-		{secret, "people appoint ada", 0, ""},
-		{secret, "people list", 0, "operator"},
-		{secret, "people arrivals", 0, "eve"},
-		{secret, "people export bob", 0, "bob"},
-		{secret, "people out eve", 0, "1 name put out"},
+		{secret, "invite list", 0, ""},
+		{secret, "user reserve bot", 0, ""},
+		{secret, "user unreserve bot", 0, ""},
+		{secret, "user unblock eve", 0, ""},
+		{secret, "operator remove ada", 0, ""},
+		{secret, "operator add ada", 0, ""},
+		{secret, "user list", 0, "operator"},
+		{secret, "user logins", 0, "eve"},
+		{secret, "user export bob", 0, "bob"},
+		{secret, "purge eve", 0, "purged 1 user"},
 		{secret, "access", 0, "access: public"},
 		{secret, "file-limit", 0, "10"},
 		{secret, "space", 0, "All private rooms"},
@@ -119,12 +118,12 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{secret, "user demote bob", exitFailed, "private server"},
 		{secret, "user promote bob", 0, ""},
 		{secret, "user invite bob", exitFailed, "device"},
-		{secret, "people code bob", 0, "works once"},
-		{secret, "people delete bob", 0, "bob is deleted"},
+		{secret, "user recover bob", 0, "works once"},
+		{secret, "user delete bob", 0, "deleted bob;"},
 		{secret, "room other close", 0, ""},
 		{secret, "secret change", 0, "the former secret opens nothing"},
 		{secret, "drain s2", 0, "has left"},
-		{secret, "people door open", 0, ""},
+		{secret, "registration open", 0, ""},
 	} {
 		out := c.on.expect(c.line, c.code, c.want)
 		if c.on == guest && c.code != 0 && !strings.Contains(out, rejected) {
@@ -132,11 +131,6 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		}
 		words := strings.Fields(c.line + " -")
 		tested[words[0]], tested[words[0]+" "+words[1]] = true, true
-	}
-	for _, alias := range cmdline.Aliases { // The table uses old spellings, so that it covers both.
-		if tested[alias.Old] {
-			tested[strings.Fields(alias.New)[0]], tested[alias.New] = true, true
-		}
 	}
 	listed := regexp.MustCompile(`(?m)^  ([a-z-]+)  `)
 	help, _, _ := px("--help")
@@ -160,8 +154,8 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 func TestGuestSessionsWithRegistrationClosed(t *testing.T) {
 	t.Parallel()
 	s := newScripted(t)
-	s.eventually("people door shut", "")
-	s.eventually("people door", "shut")
+	s.eventually("registration closed", "")
+	s.eventually("registration", "closed")
 	guest := connectTo(t, "", s.router.addr("client"))
 	drainEvents(guest)
 	var refused *client.RefusedError
@@ -173,8 +167,8 @@ func TestGuestSessionsWithRegistrationClosed(t *testing.T) {
 func TestSecretCommandsAreNotListedAsLogins(t *testing.T) {
 	t.Parallel()
 	s := newScripted(t)
-	for _, line := range []string{"room general slow 1s", "people keep bot", "hook alerts general", "audit", "people arrivals"} {
+	for _, line := range []string{"room general slow 1s", "user reserve bot", "webhook create alerts general", "audit", "user logins"} {
 		s.eventually(line, "")
 	}
-	s.expect("people out", exitFailed, "no recent guests or new accounts match")
+	s.expect("purge", exitFailed, "no recent guests or new accounts match")
 }

@@ -187,7 +187,7 @@ func checkAccountsAndEdits(d *releaseData) {
 	d.expect("tail --user ada --no-follow --room board~gu491fxi", "only the three of us", "good")
 	d.expect("tail --user ada --no-follow --room ada+bob", "lunch?", "at one")
 	d.expect("tail --no-follow --room general", "Everything, and tea")
-	d.expect("people list --data data", "ada", "bob", "mia")
+	d.expect("user list --data data", "ada", "bob", "mia")
 	d.expect("room tearoom --data data", "eve", "bob")
 	d.expectRejection("stranger", "send --user ada --room general hello", "registered")
 	d.expectRejection("stranger", "send --user eve --room tearoom hello", "banned")
@@ -205,13 +205,13 @@ func checkDraftAndQueuedMessage(d *releaseData) {
 
 func checkModerationAndIntegrations(d *releaseData) {
 	hooks, gateway := freeAddr(d), freeAddr(d)
-	d.up("28474", "--hooks "+hooks+" --ssh "+gateway)
+	d.up("28474", "--webhook-listen "+hooks+" --ssh "+gateway)
 	d.expect("tail --user ada --no-follow --json --room tearoom", "first pot", "with milk", "👍", `line 1\n`, "line 4000",
 		"backup done", "hello over ssh", "!somebody who has left")
 	d.expect("room --data data --json tearoom", `"banned":["eve"]`)
 	d.expect("room --data data --json brief", `"keeps":315360000000`)
-	d.expect("people list --data data", "sam")
-	d.expect("people door --data data", "invit")
+	d.expect("user list --data data", "sam")
+	d.expect("registration --data data", "invit")
 	d.expect("audit --user ada", "zed")
 	d.expectRejection("home", "send --user eve --room tearoom hello", "banned")
 	d.expect("import --data second export.jsonl", "52ea71098a2942fb2fb3f2904fc4e96fc42dc95c73993f259c12ace5e82dd076")

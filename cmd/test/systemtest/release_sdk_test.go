@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"bytes"
-	"errors"
 	"os/exec"
 	"strings"
 	"testing"
@@ -16,7 +15,7 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// releasedReader is a program for the first release's SDK. It prints a room's messages and every reconnect, until it
+// releasedReader is a program for the SDK of the newest release. It prints a room's messages and every reconnect, until it
 // receives "the end".
 const releasedReader = `package main
 
@@ -87,8 +86,8 @@ func appendOffline(t testing.TB, dir string, records ...roomlog.Record) {
 	}
 }
 
-// TestLongReleasedProgramsReadNewKindsOfRecord stores a record of a kind that only this test knows. Programs for the
-// first release show its text and continue, and current programs also get its fields.
+// TestLongReleasedProgramsReadNewKindsOfRecord stores a record of a kind that only this test knows. Programs get
+// its text and its fields, and continue.
 func TestLongReleasedProgramsReadNewKindsOfRecord(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
@@ -136,28 +135,5 @@ func TestLongReleasedProgramsReadNewKindsOfRecord(t *testing.T) {
 			t.Errorf("the record of a new kind came as %+v", m)
 		}
 		break
-	}
-}
-
-func TestLongReleasedProgramsShowFilesHereAndPinsAsText(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	reader, dir := released.Build(t, releasedReader), t.TempDir()
-	startShard(t, dir, "s1")
-	router := startRouter(t, dir).addr("client")
-	ctx, key := testContext(t), newKey(t)
-	ada := connectWithKey(t, "ada", key, router)
-	if err := errors.Join(ada.Create(ctx, "news", ""), ada.Join(ctx, "news", nil)); err != nil {
-		t.Fatal(err)
-	}
-	shareFile(t, ada, "news", []byte("hello"))
-	mustPx(t, 0, "send", "--router", router, "--room", "news", "--user", "ada", "--key", keyFile(t, key), "--here", "@here look")
-	if err := ada.SetFact(ctx, "news", comms.Fact{Key: comms.FactPinnedMessage + "2", Value: "yes"}); err != nil {
-		t.Fatal(err)
-	}
-	sendMessages(t, router, "news", "the end")
-	got, errs, _ := runCommand(exec.CommandContext(ctx, reader, router, "news"))
-	if want := "message 2 [file] a.bin (5 B)\nmessage 3 @here look\nmessage 4 pinned #2\nmessage 5 the end\n"; !strings.HasSuffix(got, want) {
-		t.Errorf("the released program printed\n%s%swant\n%s", got, errs, want)
 	}
 }

@@ -10,14 +10,13 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// release is the commit whose files are in the testdata directory of that name. They come from a cluster whose
-// processes were all killed under load.
-const release = released.Commit
+// release is the commit of the first release, whose files are in the testdata directory of that name. They come from a
+// cluster whose processes were all killed under load.
+const release = "a5cc94b"
 
 // unpack extracts one of the release's archives into a new directory.
 func unpack(t testing.TB, archive string) string {
@@ -109,8 +108,8 @@ func TestReleasedStreamsOpen(t *testing.T) {
 	dir := unpack(t, "jetstream.tgz")
 	server := natstest.Start(t, natstest.Config{Dir: filepath.Join(dir, "js")})
 	data := filepath.Join(dir, "jsdata")
-	startShard(t, data, "s1", "--log", server.URL())
-	router := start(t, "router", "--data", data, "--log", server.URL(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
+	startShard(t, data, "s1", "--store", server.URL())
+	router := start(t, "router", "--data", data, "--store", server.URL(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
 	checkMessageCounts(t, router.addr("client"), map[string]int{"general": 6, "go": 6, "release-room": 6})
 }
 

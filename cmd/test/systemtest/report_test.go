@@ -16,7 +16,7 @@ func TestReportGoesToOwnerOrOperators(t *testing.T) {
 	t.Parallel()
 	owner, operator, witness := connectWithKey(t, "ottilie", newKey(t), c.router), connectWithKey(t, "oskar", newKey(t), c.router), connectWithKey(t, "walburga", newKey(t), c.router)
 	drainEvents(witness)
-	for do, args := range map[string][]string{"room": {"reported", "owner", "ottilie"}, "people": {"appoint", "oskar"}} {
+	for do, args := range map[string][]string{"room": {"reported", "owner", "ottilie"}, "operator": {"add", "oskar"}} {
 		if out, errs, code := px(append([]string{do, "--router", c.router, "--data", c.dir}, args...)...); code != 0 {
 			t.Fatal(out, errs)
 		}
@@ -71,8 +71,8 @@ func TestReportsSkipOwnersWhoCannotLogIn(t *testing.T) {
 	drainEvents(bob)
 	run("room", "general owner ada")
 	run("room", "general owner eve")
-	run("people", "appoint olga")
-	run("people", "appoint otto")
+	run("operator", "add olga")
+	run("operator", "add otto")
 	if err := bob.Join(t.Context(), "general", nil); err != nil {
 		t.Fatal(err)
 	}
@@ -85,11 +85,11 @@ func TestReportsSkipOwnersWhoCannotLogIn(t *testing.T) {
 		want   []string // nil: the report fails
 	}{
 		{"block eve", []string{"ada"}},
-		{"code ada", []string{"olga", "otto"}}, // ada has no device left
+		{"recover ada", []string{"olga", "otto"}}, // ada has no device left
 		{"block olga", []string{"otto"}},
 		{"block otto", nil},
 	} {
-		run("people", step.change)
+		run("user", step.change)
 		if told, err := bob.Report(testContext(t), "general", message.Seq, ""); !slices.Equal(told, step.want) || (err != nil) != (step.want == nil) {
 			t.Errorf("after %s: reported to %v, %v; want %v", step.change, told, err, step.want)
 		}

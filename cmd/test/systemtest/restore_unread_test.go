@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"positivity-exchange/client"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -117,4 +118,27 @@ func TestLongWebAndTerminalRejectRepliesToLostMessages(t *testing.T) {
 	if stored := run("tail", "--router", router, "--room", "general", "--no-follow"); strings.Contains(stored, "yes from") {
 		t.Errorf("a reply was stored:\n%s", stored)
 	}
+}
+
+// joinAndReturn joins #there, and then returns to #here.
+func (w *pane) joinAndReturn() {
+	w.t.Helper()
+	w.seeText("welcome to here")
+	w.line("/join there")
+	w.seeText("welcome to there")
+	w.line("/join here")
+	w.seeText("welcome to here")
+}
+
+// prepareRooms creates #here and #there, and returns a session of bob that is in #there.
+func prepareRooms(t *testing.T, router string) *client.Session {
+	t.Helper()
+	bob := registerUsers(t, router, "bob")["bob"]
+	for _, room := range []string{"here", "there"} {
+		if err := bob.Create(t.Context(), room, ""); err != nil {
+			t.Fatal(err)
+		}
+		postAll(t, bob, room, "welcome to "+room)
+	}
+	return bob
 }

@@ -27,9 +27,9 @@ func TestLongRolesSurviveFailoverAndRestore(t *testing.T) {
 		})
 	}
 	for _, words := range []string{
-		"people claim olga", "people claim bob", "people claim ada", "people claim max", "people appoint olga",
+		"user register olga", "user register bob", "user register ada", "user register max", "operator add olga",
 		"room general owner ada", "room general member max", "room general mute max", "room general ban max 1h",
-		"room --user olga general owner olga", "room --user olga general owner bob", "people dismiss olga",
+		"room --user olga general owner olga", "room --user olga general owner bob", "operator remove olga",
 	} {
 		run(0, "", words)
 	}
@@ -63,7 +63,7 @@ func TestLongRolesSurviveFailoverAndRestore(t *testing.T) {
 	run(0, "", "room general unmute max")
 	run(0, `"members":["max"]`, "room --json general")
 	run(0, "", "room general ban max")
-	run(0, "max is deleted", "people delete max")
+	run(0, "deleted max;", "user delete max")
 	run(0, `"members":[],"muted":[],"banned":[],"guests":true,"speak":"everybody","delegated"`, "room --json general")
 }
 

@@ -84,34 +84,21 @@ func TestRoomModerationSurvivesFailover(t *testing.T) {
 	}
 }
 
-// TestEnableAccountsOnReleasedCluster checks that the first release's storage has no roles until px people on upgrades
-// it.
-func TestEnableAccountsOnReleasedCluster(t *testing.T) {
+// TestStorageOfTheFirstReleaseGetsRoles checks that nodes upgrade the storage when they start.
+func TestStorageOfTheFirstReleaseGetsRoles(t *testing.T) {
 	t.Parallel()
 	for store, more := range map[string]func(dir string) (data string, log []string){
 		"SQLite": func(dir string) (string, []string) { return filepath.Join(dir, "data"), nil },
 		"JetStream": func(dir string) (string, []string) {
 			server := natstest.Start(t, natstest.Config{Dir: filepath.Join(dir, "js")})
-			return filepath.Join(dir, "jsdata"), []string{"--log", server.URL()}
+			return filepath.Join(dir, "jsdata"), []string{"--store", server.URL()}
 		},
 	} {
 		data, log := more(unpack(t, strings.ToLower(store)+".tgz"))
 		startShard(t, data, "s1", log...)
 		router := start(t, append([]string{"router", "--data", data, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, log...)...).addr("client")
-		member := func() (errs string, code int) {
-			_, errs, code = px("room", "--router", router, "--data", data, "release-room", "member", "ada")
-			return errs, code
-		}
-		if errs, code := member(); code != exitFailed || !strings.Contains(errs, "px user enable-accounts") {
-			t.Errorf("%s: before: %d, %q", store, code, errs)
-		}
-		for _, want := range []string{"from now on", "already"} {
-			if out, errs, code := px(append([]string{"people", "--data", data, "on"}, log...)...); code != 0 || !strings.Contains(out, want) {
-				t.Errorf("%s: px people on: %d, %q, %q", store, code, out, errs)
-			}
-		}
-		if errs, code := member(); code != 0 {
-			t.Errorf("%s: after: %d, %q", store, code, errs)
+		if _, errs, code := px("room", "--router", router, "--data", data, "release-room", "member", "ada"); code != 0 {
+			t.Errorf("%s: got status %d, %q", store, code, errs)
 		}
 		checkMessageCounts(t, router, map[string]int{"release-room": 7}) // includes the record of the new member
 	}

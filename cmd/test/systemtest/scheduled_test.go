@@ -11,7 +11,6 @@ import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/schedule"
 	"positivity-exchange/resources/testkit/testlevel"
@@ -86,11 +85,9 @@ func TestScheduledMessagesInLineMode(t *testing.T) {
 	}
 }
 
-// TestLongScheduledMessagesAfterRollbackAndRestore rolls back to 0.10.0, upgrades again, and then restores a backup.
-func TestLongScheduledMessagesAfterRollbackAndRestore(t *testing.T) {
+func TestLongScheduledMessagesAfterFailoverAndRestore(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
-	old := released.Px(t, "b0c49a9d")
 	c, key := startTeam(t, t.TempDir(), []string{"s1"}), newKey(t)
 	ada := connectWithKey(t, "ada", key, c.router)
 	drainEvents(ada)
@@ -102,26 +99,9 @@ func TestLongScheduledMessagesAfterRollbackAndRestore(t *testing.T) {
 	c.runIn(home, pxBinary(), "/schedule 5s: in a moment\n/schedule 2d: in two days\n", lineMode...)
 	c.nodes[0].kill()
 
-	oldShard, err := launch(t, exec.Command(old, "shard", "--name", "old", "--data", c.dir, "--gossip", "127.0.0.1:0"))
-	c.must(err)
-	personal := c.personalOf(ada)
-	for _, entry := range personal.Scheduled() {
-		if reminder, _ := personal.Later(entry.Notes, entry.Seq); !entry.IsLate(time.UnixMilli(reminder.Due)) {
-			t.Errorf("%+v has the reminder %+v, want one after the hour of grace", entry, reminder)
-		}
-	}
-	cmd := exec.Command(pxBinary(), lineMode...)
-	cmd.Env = append(cmd.Environ(), "PX_ROUTER="+c.router, "XDG_STATE_HOME="+home, "XDG_CONFIG_HOME="+home)
-	cmd.Stdin = strings.NewReader("/schedule 1s: too new\n")
-	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "saved in Notes: the server runs an older version") {
-		t.Errorf("with the old shard, /schedule printed %q and ended with %v, want an explanation and a failure", out, err)
-	}
-	c.runIn(home, old, "an old client still works\n", lineMode...)
-	oldShard.kill()
-
 	startShard(t, c.dir, "s2")
 	await(t, "the first message", func() bool { return len(c.personalOf(ada).Scheduled()) == 1 })
-	for text, want := range map[string]int{"in a moment": 1, "in two days": 0, "too new": 0} {
+	for text, want := range map[string]int{"in a moment": 1, "in two days": 0} {
 		if got := c.countMessages(ada, "general", text); got != want {
 			t.Errorf("got %q %d times, want %d", text, got, want)
 		}

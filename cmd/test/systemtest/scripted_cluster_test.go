@@ -22,7 +22,7 @@ func newScripted(t *testing.T) *scripted {
 }
 
 func (s *scripted) startRouter() {
-	s.router = start(s.t, "router", "--data", s.dir, "--listen", "127.0.0.1:0", "--http", "", "--hooks", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
+	s.router = start(s.t, "router", "--data", s.dir, "--listen", "127.0.0.1:0", "--http", "", "--webhook-listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
 }
 
 // otherDevice returns the cluster as seen from another device, which has neither the secret nor any key.

@@ -22,7 +22,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	t.Parallel()
 	dir, elsewhere := t.TempDir(), t.TempDir()
 	shard := startShard(t, dir, "s1")
-	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", "127.0.0.1:0")
+	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0")
 	file, copied, former := filepath.Join(dir, "secret"), filepath.Join(elsewhere, "secret"), filepath.Join(elsewhere, "former")
 	copyFile := func(from, to string) {
 		b, err := os.ReadFile(from)
@@ -85,7 +85,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	copyFile(former, copied)
 	await(t, "word of a shard that finds an earlier file, and goes on", func() bool {
 		out, _, _ := px("status", "--router", addr)
-		return strings.Contains(out, "s2: the secret was changed by hand")
+		return strings.Contains(out, "s2: the secret file was edited")
 	})
 	// A whole rotation waits for a slow node for longer than a single step does.
 	following := make(chan func(), 1)

@@ -2,20 +2,15 @@ package systemtest
 
 import (
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
-
-// lastBeforeSections is release 0.10.0.
-const lastBeforeSections = "b0c49a9d"
 
 // sectionsOf returns the values of the user's comms.FactStar settings, by room.
 func sectionsOf(t *testing.T, s *client.Session) map[string]string {
@@ -70,46 +65,6 @@ func TestSectionsArePrivateExportedAndErased(t *testing.T) {
 		out, _, code := px("export", "--data", c.dir, "-")
 		return code == 0 && !strings.Contains(out, "Next job") && !strings.Contains(out, "Job hunt")
 	})
-}
-
-func TestSectionsWithTheReleaseBeforeThem(t *testing.T) {
-	t.Parallel()
-	oldPx, dir := released.Px(t, lastBeforeSections), t.TempDir()
-	shard := startShard(t, dir, "s1")
-	router := startRouter(t, dir).addr("client")
-	ada := registerUsers(t, router, "ada")["ada"]
-	drainEvents(ada)
-	open := func(name, binary string) *pane {
-		code, err := ada.NewDeviceCode(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		register := fmt.Sprintf("%s user register --router %s --code %s ada", binary, router, code)
-		w := newTerminal(t).open(name, 100, 24, register+" && exec "+binary+" client --router "+router+" --user ada")
-		w.seeText("#general")
-		return w
-	}
-	current, old := open("new", pxBinary()), open("old", oldPx)
-
-	t.Log("the released client shows a star")
-	current.line("/section Work")
-	current.seeText("─Work ─")
-	old.seeText("*general")
-
-	t.Log("a released shard keeps the section, and rejects another")
-	shard.kill()
-	if _, err := launch(t, exec.Command(oldPx, "shard", "--name", "s2", "--data", dir, "--gossip", "127.0.0.1:0")); err != nil {
-		t.Fatal(err)
-	}
-	current.line("/section Other")
-	current.seeText("older version of px")
-	if got := sectionsOf(t, ada)["general"]; got != "Work" {
-		t.Errorf("after the rollback, #general is in %q, want Work", got)
-	}
-	current.line("/section off")
-	old.see("no star", func(screen string) bool { return !strings.Contains(screen, "*general") })
-	old.line("/star")
-	current.seeText("*general")
 }
 
 // seeList waits until the room list shows these headings, in brackets, and rooms.

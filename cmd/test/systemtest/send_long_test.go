@@ -16,10 +16,10 @@ func TestSendingLongMessages(t *testing.T) {
 	c, home := useSharedCluster(t, "long"), t.TempDir()
 	t.Parallel()
 	await(t, "claimed name", func() bool {
-		out, code := pxInHome(home, "people", "--router", c.router, "claim", "lola")
-		return code == 0 && strings.Contains(out, "your own")
+		out, code := pxInHome(home, "user", "--router", c.router, "register", "lola")
+		return code == 0 && strings.Contains(out, "registered ")
 	})
-	if out, code := pxInHome(home, "people", "claim", "--router", c.relay, "--same-as", c.router, "lola"); code != 0 {
+	if out, code := pxInHome(home, "user", "register", "--router", c.relay, "--same-as", c.router, "lola"); code != 0 {
 		t.Fatalf("the other router: %d, %s", code, out)
 	}
 	log := "what does it say?\n```\n" + strings.TrimSpace(strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 4000)) + "\n```"

@@ -34,8 +34,8 @@ func TestRepliesFromShellAndSDK(t *testing.T) {
 	if to, text, ok := answer.Answer(); to != (comms.Answer{User: "ada", Seq: 1}) || text != "yes" || !ok {
 		t.Errorf("the answer is stored as %+v", answer)
 	}
-	send(0, "--answer", "2", "at one")
-	if errs := send(exitFailed, "--answer", "9", "x"); !strings.Contains(errs, "#answers has no message 9") {
+	send(0, "--reply-to", "2", "at one")
+	if errs := send(exitFailed, "--reply-to", "9", "x"); !strings.Contains(errs, "#answers has no message 9") {
 		t.Errorf("to a message that is not there: %s", errs)
 	}
 	out, errs, code := px("tail", "--router", addr, "--room", "answers", "--no-follow", "--json")

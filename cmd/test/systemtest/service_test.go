@@ -154,15 +154,15 @@ func TestDataFlagIsRequiredWithoutHome(t *testing.T) {
 	}
 	for _, args := range [][]string{
 		{"shard"}, {"router"}, {"up", "--no-client"}, {"export", "x"}, {"import", "x"}, {"drain", "s1"},
-		{"people", "on"}, {"people", "list"}, {"people", "block", "eve"}, {"room", "go", "close"}, {"delete", "go", "1"},
+		{"user", "list"}, {"user", "block", "eve"}, {"room", "go", "close"}, {"delete", "go", "1"},
 	} {
 		if out := run(args...); !strings.HasPrefix(out, "px: usage: px ") || !strings.Contains(out, " requires --data DIR or PX_DATA, because HOME") {
 			t.Errorf("px %s: %s", args, out)
 		}
 	}
 	for _, args := range [][]string{
-		{"drain", "--secret-file", "x", "s1"}, {"people", "--secret-file", "x", "block", "eve"}, {"delete", "--secret-file", "x", "go", "1"},
-		{"room", "go"}, {"people", "claim", "ada"}, {"people", "device", "ada"}, {"delete", "--user", "ada", "go", "1"},
+		{"drain", "--secret-file", "x", "s1"}, {"user", "--secret-file", "x", "block", "eve"}, {"delete", "--secret-file", "x", "go", "1"},
+		{"room", "go"}, {"user", "register", "ada"}, {"device", "add", "ada"}, {"delete", "--user", "ada", "go", "1"},
 	} {
 		if out := run(append(args, "--router", "127.0.0.1:1:1")...); strings.Contains(out, "--data") {
 			t.Errorf("px %s needs no data: %s", args, out)

@@ -108,7 +108,7 @@ func BenchmarkSSHUsers(b *testing.B) {
 	dir := b.TempDir()
 	startShard(b, dir, "s1")
 	router := startRouter(b, dir).addr("client")
-	server := start(b, "ssh", "--router", router, "--data", dir, "--listen", "127.0.0.1:0", "--places", "1000")
+	server := start(b, "ssh", "--router", router, "--data", dir, "--listen", "127.0.0.1:0", "--max-sessions", "1000")
 	usage := func() stress.Usage {
 		u, err := stress.UsageOf([]int{server.cmd.Process.Pid})
 		if err != nil {

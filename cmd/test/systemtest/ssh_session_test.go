@@ -280,7 +280,7 @@ func TestDeadSSHConnectionReadsNothing(t *testing.T) {
 		}
 	}
 	dir := t.TempDir()
-	startShard(t, dir, "s1", "--phones", strings.TrimPrefix(topic.URL, "http://"), "--phone-pause", "2s")
+	startShard(t, dir, "s1", "--push-host", strings.TrimPrefix(topic.URL, "http://"), "--push-delay", "2s")
 	c := &cluster{dir: dir, router: startRouter(t, dir).addr("client")}
 	addr, key := startGateway(t, c), newSSHSigner(t)
 	screen := dialSSH(t, addr, "pia", key).chat("xterm")
@@ -329,7 +329,7 @@ func TestPrintedSSHCommandsWork(t *testing.T) {
 	if code == nil || router == nil {
 		t.Fatalf("no code or router in %s", text)
 	}
-	if out, exit := pxInHome(t.TempDir(), "people", "--router", router[1], "--data", dir, "door", "invited"); exit != 0 {
+	if out, exit := pxInHome(t.TempDir(), "registration", "--router", router[1], "--data", dir, "invited"); exit != 0 {
 		t.Fatalf("%d: %s", exit, out)
 	}
 	bob := dialSSH(t, addr, "bob", newSSHSigner(t)).chat("dumb")

@@ -89,7 +89,7 @@ func TestOpenSSHScripts(t *testing.T) {
 			t.Errorf("%s: %d, %s%s", name, exit, out, errs)
 		}
 		kind := map[string]string{"saskia": "ed25519", "sue": "rsa", "sid": "ecdsa"}[name]
-		if out, _ := pxInHome(t.TempDir(), "people", "--router", c.router, "--data", c.dir, "devices", name); !strings.HasPrefix(out, "ssh-"+kind+"-") {
+		if out, _ := pxInHome(t.TempDir(), "device", "--router", c.router, "--data", c.dir, "list", name); !strings.HasPrefix(out, "ssh-"+kind+"-") {
 			t.Errorf("%s has the devices %s", name, out)
 		}
 	}
@@ -97,7 +97,7 @@ func TestOpenSSHScripts(t *testing.T) {
 	for i := range 9 {
 		many = append(many, h.newKey("other"+string(rune('a'+i)), "ed25519"))
 	}
-	if out, exit := pxInHome(t.TempDir(), "people", "--data", c.dir, "--router", c.router, "keep", "ssh-bot"); exit != 0 {
+	if out, exit := pxInHome(t.TempDir(), "user", "--data", c.dir, "--router", c.router, "reserve", "ssh-bot"); exit != 0 {
 		t.Fatalf("%d, %s", exit, out)
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -152,7 +152,7 @@ func TestOpenSSHScripts(t *testing.T) {
 // yet.
 func TestIdleSSHSessionCountsTowardsLimit(t *testing.T) {
 	t.Parallel()
-	h := startSSH(t, useSharedCluster(t), "--places", "1")
+	h := startSSH(t, useSharedCluster(t), "--max-sessions", "1")
 	conn, err := ssh.Dial("tcp", h.addr, &ssh.ClientConfig{
 		User: "ida", HostKeyCallback: ssh.InsecureIgnoreHostKey(),
 		Auth: []ssh.AuthMethod{ssh.KeyboardInteractive(func(string, string, []string, []bool) ([]string, error) { return nil, nil })},

@@ -21,7 +21,7 @@ func BenchmarkStorage(b *testing.B) {
 				var servers []*natstest.Server
 				if log.servers > 0 {
 					servers = natstest.StartCluster(b, log.servers)
-					b.Setenv("PX_LOG", natstest.URLs(servers))
+					b.Setenv("PX_STORE", natstest.URLs(servers))
 				}
 				dir := b.TempDir()
 				startShard(b, dir, "s1")

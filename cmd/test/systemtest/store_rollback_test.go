@@ -65,7 +65,7 @@ func TestLongStorageRollbackIsReportedToReaders(t *testing.T) {
 			if c.inNATS {
 				server := natstest.Start(t, natstest.Config{})
 				stored, stop, again = server.Config.Dir, server.Stop, func() { server.Start(t) }
-				where = append(where, "--log", server.URL())
+				where = append(where, "--store", server.URL())
 			}
 			router, public := freeAddr(t), freeAddr(t)
 			commands := [][]string{

@@ -132,7 +132,7 @@ func TestTailDirectPrintsOnlyNewMessages(t *testing.T) {
 	t.Run("lines", func(t *testing.T) { // A screen reader would read out the whole old conversation.
 		term, plans := newTerminal(t), comms.NewPrivateRoom("plans")
 		await(t, "ben claims his name", func() bool {
-			_, code := pxInHome(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "people", "--router", router, "claim", "ben")
+			_, code := pxInHome(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "user", "--router", router, "register", "ben")
 			return code == 0
 		})
 		w := term.client("ben", 80, 24, "--plain", "--router", router, "--user", "ben")

@@ -89,7 +89,7 @@ func BenchmarkOldThread(b *testing.B) {
 	for servers, name := range []string{"SQLite", "JetStream"} {
 		b.Run(name, func(b *testing.B) {
 			if servers > 0 {
-				b.Setenv("PX_LOG", natstest.URLs(natstest.StartCluster(b, servers)))
+				b.Setenv("PX_STORE", natstest.URLs(natstest.StartCluster(b, servers)))
 			}
 			dir := b.TempDir()
 			startShard(b, dir, "s1", "--rate-limit", "off")

@@ -64,7 +64,7 @@ func (c *tlsCluster) shard(name string) *process {
 
 func (c *tlsCluster) startRouter() *process {
 	c.t.Helper()
-	p := start(c.t, append([]string{"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--hooks", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, c.flags()...)...)
+	p := start(c.t, append([]string{"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, c.flags()...)...)
 	c.router, c.web = p.addr("client"), p.addr("http")
 	return p
 }
@@ -128,7 +128,7 @@ func TestClusterUnderTLS(t *testing.T) {
 	}
 	c.px("send", "--room", "go", "from", "a", "command")
 	sent++
-	c.px("create", "baking", "--description", "Bread and butter")
+	c.px("create", "baking", "--topic", "Bread and butter")
 	await(t, "list with the new room", func() bool { // The shard first reports all rooms that it has taken over.
 		return strings.Contains(c.px("rooms", "--prefix", "baking"), "Bread")
 	})

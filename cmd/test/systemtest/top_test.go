@@ -13,9 +13,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client/command/syntax"
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // topOf returns the report of px top --once --json.
@@ -96,7 +94,7 @@ func TestTopRequiresOperator(t *testing.T) {
 		{"top --secret-file " + other, "another cluster's secret"},
 		{"top --data " + c.dir + " #nowhere", "There is no such room."},
 		{"top --data " + c.dir + " watched", "Nothing is slow"},
-		{"people claim grace", ""},
+		{"user register grace", ""},
 		{"people --data " + c.dir + " appoint grace", ""},
 	} {
 		if out, _ := pxInHome(home, append(strings.Fields(try.args), "--router", c.router)...); !strings.Contains(out, try.want) {
@@ -137,29 +135,5 @@ func TestTopShowsSlowRelayedReader(t *testing.T) {
 		}
 		a := look()
 		return a.Rooms[0].Behind > 0 && a.Readers[0].User == "dozy" && a.Readers[0].Behind > 0
-	})
-}
-
-// TestLongTopWithReleasedPrograms simulates an upgrade in progress.
-func TestLongTopWithReleasedPrograms(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	old, dir := released.Px(t, "c9dd366d"), t.TempDir()
-	var former *process
-	for _, args := range []string{"shard --name old", "router --listen 127.0.0.1:0 --http="} {
-		var err error
-		if former, err = launch(t, exec.Command(old, append(strings.Fields(args), "--data", dir, "--gossip", "127.0.0.1:0")...)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, as := range []string{"--data=" + dir, "--user=ada"} {
-		if _, errs, code := px("top", "--router", former.addr("client"), as); code != 1 || !strings.Contains(errs, "older px") {
-			t.Errorf("px top %s at a released router: %d, %q", as, code, errs)
-		}
-	}
-	router := startRouter(t, dir).addr("client")
-	await(t, "word that the shard tells nothing", func() bool {
-		out, _, _ := px("top", "--router", router, "--data", dir, "#general")
-		return strings.Contains(out, "old runs an older px")
 	})
 }

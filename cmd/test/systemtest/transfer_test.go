@@ -40,7 +40,7 @@ func TestExportOfARunningClusterAndImport(t *testing.T) {
 		t.Errorf("into the log of a running cluster: %d, %s", code, errs)
 	}
 	server := natstest.Start(t, natstest.Config{})
-	_, imported, code := px("import", "--log", server.URL(), file)
+	_, imported, code := px("import", "--store", server.URL(), file)
 	if code != 0 || strings.TrimPrefix(imported, "imported") != strings.TrimPrefix(errs, "exported") {
 		t.Fatalf("import exited with %d: %s after %s", code, imported, errs)
 	}
@@ -74,7 +74,7 @@ func TestExportWithoutRoomsFails(t *testing.T) {
 		"no directory":           {[]string{"--data", typo}, "no cluster data in " + typo},
 		"a directory":            {[]string{"--data", dir}, "no cluster data in " + dir},
 		"a store without rooms":  {[]string{"--data", empty}, "nothing to export"},
-		"no cluster of the name": {[]string{"--log", server.URL(), "--cluster", "typo"}, `no storage found for cluster "typo"`},
+		"no cluster of the name": {[]string{"--store", server.URL(), "--cluster", "typo"}, `no storage found for cluster "typo"`},
 	} {
 		for _, to := range []string{file, "-"} {
 			out, errs, code := px(append(append([]string{"export"}, c.args...), to)...)

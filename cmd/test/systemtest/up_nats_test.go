@@ -15,7 +15,7 @@ func TestUpWaitsForNATS(t *testing.T) {
 	term := newTerminal(t)
 	server := natstest.Start(t, natstest.Config{})
 	server.Stop()
-	w := term.open("ada", 80, 24, pxBinary()+" up --shards 1 --user ada --log "+server.URL()+" --data "+t.TempDir()+" --listen 127.0.0.1:0 --http '' --gossip 127.0.0.1:0; read line")
+	w := term.open("ada", 80, 24, pxBinary()+" up --shards 1 --user ada --store "+server.URL()+" --data "+t.TempDir()+" --listen 127.0.0.1:0 --http '' --gossip 127.0.0.1:0; read line")
 	w.seeText("px: waiting for storage at " + server.URL())
 	sleep(t.Context(), 4*time.Second)
 	server.Start(t)
@@ -26,7 +26,7 @@ func TestSignalEndsWaitForNATS(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
 	server.Stop()
-	p, _, err := spawn(t, exec.Command(pxBinary(), "shard", "--name", "s1", "--log", server.URL(), "--data", t.TempDir(), "--gossip", "127.0.0.1:0"))
+	p, _, err := spawn(t, exec.Command(pxBinary(), "shard", "--name", "s1", "--store", server.URL(), "--data", t.TempDir(), "--gossip", "127.0.0.1:0"))
 	if err != nil {
 		t.Fatal(err)
 	}

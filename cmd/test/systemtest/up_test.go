@@ -38,7 +38,7 @@ func TestSecondUpRedactsNATSPassword(t *testing.T) {
 	}
 	server := natstest.Start(t, natstest.Config{User: "ada", Password: "hunter2"})
 	host := strings.TrimPrefix(server.URL(), "nats://")
-	args := []string{"up", "--no-client", "--shards", "1", "--log", "nats://ada:hunter2@" + host, "--http", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--data"}
+	args := []string{"up", "--no-client", "--shards", "1", "--store", "nats://ada:hunter2@" + host, "--http", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--data"}
 	start(t, append(args, t.TempDir())...)
 	_, errs, code := px(append(args, t.TempDir())...)
 	if code != exitFailed || !strings.Contains(errs, "already running on nats://ada:xxxxx@"+host) || strings.Contains(errs, "hunter2") {

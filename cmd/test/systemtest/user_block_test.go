@@ -98,9 +98,9 @@ func TestRevokedLoginsAreDisconnectedEverywhere(t *testing.T) {
 		return h
 	}, comms.CodeBadKey)
 
-	for _, words := range [][]string{{"block", "eve"}, {"remove", "fay", "laptop"}} {
+	for _, words := range [][]string{{"user", "block", "eve"}, {"device", "remove", "fay", "laptop"}} {
 		await(t, fmt.Sprint(words), func() bool {
-			_, problem, code := px(append([]string{"people", "--router", inner, "--data", dir}, words...)...)
+			_, problem, code := px(append(words, "--router", inner, "--data", dir)...)
 			return code == 0 || strings.Contains(problem, "no device") // An earlier response was lost.
 		})
 	}

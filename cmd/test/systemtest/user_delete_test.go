@@ -68,7 +68,7 @@ func testDeletedUserIsErasedFromAllFiles(t *testing.T, byShards bool) {
 		a := newNATSCluster(t, server.URL())
 		shard := a.start("shard", "--name", "s1")
 		router := a.start("router", "--listen", "127.0.0.1:0", "--http", "")
-		key := deleteAda(t, router.addr("client"), "--secret-file", a.secret, "--log", a.log)
+		key := deleteAda(t, router.addr("client"), "--secret-file", a.secret, "--store", a.log)
 		if !byShards {
 			eraseFiles(t, []*process{shard, router}, func() (roomlog.Log, error) {
 				return jetstreamlog.Open(jetstreamlog.Options{
@@ -128,16 +128,16 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 	must(err)
 	must(ada.Invite(ctx, "bob", alone))
 	must(ada.SetFact(ctx, comms.PersonalRoom("ada"), comms.Fact{Key: comms.FactVisit, Value: adaPrefix + " draft"}))
-	people := func(want string, args ...string) {
+	user := func(want string, args ...string) {
 		t.Helper()
-		if out, errs, code := px(append([]string{"people", "--router", router}, args...)...); code != 0 || !strings.Contains(out, want) {
-			t.Errorf("px people %s: %d, %s%s", args, code, out, errs)
+		if out, errs, code := px(append([]string{"user", "--router", router}, args...)...); code != 0 || !strings.Contains(out, want) {
+			t.Errorf("px user %s: %d, %s%s", args, code, out, errs)
 		}
 	}
 	must(ada.ChangeName(ctx, comms.ChangeName{User: "ada", Do: comms.LeaveName}))
-	people("ada  1 key, asks to be deleted since 20", append(secret, "list")...)
-	people("ada is deleted", append(secret, "delete", "ada")...)
-	people("ada is deleted", append(secret, "delete", "ada")...) // a retry, as after an interruption
+	user("ada  1 device, deletion requested 20", append(secret, "list")...)
+	user("deleted ada;", append(secret, "delete", "ada")...)
+	user("deleted ada;", append(secret, "delete", "ada")...) // a retry, as after an interruption
 	await(t, "the end of ada's session", func() bool { return ada.Join(ctx, "tea", nil) != nil })
 	if _, err := client.Connect(ctx, client.Options{Routers: []string{router}, User: "ada", Key: own}); err == nil || !strings.Contains(err.Error(), "its name cannot be reused") {
 		t.Errorf("ada comes again: %v", err)

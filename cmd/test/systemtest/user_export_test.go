@@ -20,12 +20,12 @@ func TestUserExportContainsOnlyOwnData(t *testing.T) {
 		}
 	}
 	await(t, "paula has her name", func() bool {
-		_, code := pxInHome(home, "people", "--router", c.router, "claim", "paula")
+		_, code := pxInHome(home, "user", "--router", c.router, "register", "paula")
 		return code == 0
 	})
 	pete := connectWithKey(t, "pete", newKey(t), c.router)
 	drainEvents(pete)
-	paula("create", "--router", c.router, "--user", "paula", "--description", "apples and pears", "orchard")
+	paula("create", "--router", c.router, "--user", "paula", "--topic", "apples and pears", "orchard")
 	paula("send", "--router", c.router, "--user", "paula", "--room", "orchard", "they are <ripe>")
 	paula("send", "--router", c.router, "--user", "paula", "--to", "pete", "come and see")
 	for _, room := range []string{"orchard", comms.Conversation("paula", "pete")} {
@@ -39,7 +39,7 @@ func TestUserExportContainsOnlyOwnData(t *testing.T) {
 	if err := pete.SetFact(t.Context(), comms.PersonalRoom("pete"), comms.Fact{Key: comms.FactIgnored + "paula", Value: "yes"}); err != nil {
 		t.Fatal(err)
 	}
-	own, code := pxInHome(home, "people", "--router", c.router, "export", "paula")
+	own, code := pxInHome(home, "user", "--router", c.router, "export", "paula")
 	for _, want := range []string{
 		`{"room":"@people","about":{"claimed":"20`, `"computer `, `{"room":"orchard","about":{"role.paula":"owner"}}`, `"text":"apples and pears"}`, `"text":"they are <ripe>"}`,
 		`{"room":"paula+pete","seq":1,"time":"20`, `"text":"come and see"}`,
@@ -53,11 +53,11 @@ func TestUserExportContainsOnlyOwnData(t *testing.T) {
 			t.Errorf("%s is in\n%s", others, own)
 		}
 	}
-	byOperator, errs, _ := px("people", "--router", c.router, "--data", c.dir, "export", "paula")
+	byOperator, errs, _ := px("user", "--router", c.router, "--data", c.dir, "export", "paula")
 	if sorted := func(text string) []string { return slices.Sorted(strings.Lines(text)) }; !slices.Equal(sorted(byOperator), sorted(own)) {
 		t.Errorf("operators get\n%s%s and paula\n%s", byOperator, errs, own)
 	}
-	if out, code := pxInHome(t.TempDir(), "people", "--router", c.router, "--data", t.TempDir(), "export", "paula"); code != exitFailed || !strings.Contains(out, "no key for paula") {
+	if out, code := pxInHome(t.TempDir(), "user", "--router", c.router, "--data", t.TempDir(), "export", "paula"); code != exitFailed || !strings.Contains(out, "no key for paula") {
 		t.Errorf("a stranger gets %d, %s", code, out)
 	}
 	if _, err := pete.Said(t.Context(), comms.Place{Partition: 1 << 30}); err != nil {

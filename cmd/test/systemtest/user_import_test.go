@@ -39,18 +39,18 @@ func testImportKeepsAccountsAndRoles(t *testing.T, alsoSQLite bool) {
 	shard, router := startShard(t, dir, "s1"), startRouterAt("--data", dir)
 	for _, user := range []string{"ada", "bob", "eve"} {
 		await(t, user+" claims a name", func() bool {
-			_, code := pxInHome(home[user], "people", "--router", addr, "claim", user)
+			_, code := pxInHome(home[user], "user", "--router", addr, "register", user)
 			return code == 0
 		})
 	}
-	step("ada", 0, "", "people", "claim", "adda")
-	step("ada", 0, "adda is free again", "people", "unclaim", "adda")
-	step("eve", 0, "", "people", "claim", "adda")
+	step("ada", 0, "", "user", "register", "adda")
+	step("ada", 0, "unregistered adda", "user", "unregister", "adda")
+	step("eve", 0, "", "user", "register", "adda")
 	step("ada", 0, "", "create", "--user", "ada", "plans")
 	step("ada", 0, "", "send", "--user", "ada", "--room", "plans", "secret-000001")
 	step("ada", 0, "", "edit", "--user", "ada", "plans", "2", "tea at four")
 	step("ada", 0, "", "room", "--data", dir, "plans", "ban", "eve")
-	step("ada", 0, "", "people", "--data", dir, "keep", "deploy-bot")
+	step("ada", 0, "", "user", "--data", dir, "reserve", "deploy-bot")
 	board := strings.TrimSpace(step("ada", 0, "board~", "create", "--user", "ada", "--private", "--invite", "bob", "board"))
 	step("bob", 0, "", "send", "--user", "bob", "--room", board, "I am in")
 	step("ada", 0, "", "send", "--user", "ada", "--to", "bob", "lunch?")
@@ -65,7 +65,7 @@ func testImportKeepsAccountsAndRoles(t *testing.T, alsoSQLite bool) {
 		t.Fatal(err)
 	}
 
-	logs := [][]string{{"--log", natstest.Start(t, natstest.Config{}).URL()}}
+	logs := [][]string{{"--store", natstest.Start(t, natstest.Config{}).URL()}}
 	if alsoSQLite {
 		logs = append(logs, nil)
 	}
@@ -80,10 +80,10 @@ func testImportKeepsAccountsAndRoles(t *testing.T, alsoSQLite bool) {
 		}
 		shard, router := startShard(t, data, "s1", log...), startRouterAt(flags...)
 
-		step("ada", 0, "", "people", "device", "ada")
-		step("ada", exitFailed, "it has messages or other activity", "people", "unclaim", "ada")
-		step("eve", exitFailed, "is registered to another user", "people", "claim", "ada")
-		step("eve", exitFailed, "deploy-bot", "people", "claim", "deploy-bot")
+		step("ada", 0, "", "device", "add", "ada")
+		step("ada", exitFailed, "it has messages or other activity", "user", "unregister", "ada")
+		step("eve", exitFailed, "is registered to another user", "user", "register", "ada")
+		step("eve", exitFailed, "deploy-bot", "user", "register", "deploy-bot")
 		step("eve", 0, "", "send", "--user", "deploy-bot", "--room", "go", "deployed")
 		if out := step("eve", 0, "", "room", "plans"); !strings.Contains(out, "owners     ada") || !strings.Contains(out, "banned     eve") {
 			t.Errorf("the roles are\n%s", out)

@@ -30,7 +30,7 @@ func TestRegisteredNameIsExclusive(t *testing.T) {
 	if err := guest.Join(t.Context(), "owned", nil); err != nil {
 		t.Fatal(err)
 	}
-	step(willa, 0, "your own", "people", "--router", router, "claim", "willa")
+	step(willa, 0, "registered ", "user", "--router", router, "register", "willa")
 	for e := range guest.Events() { // until the guest is rejected
 		if link, ok := e.(client.RouterLink); ok {
 			var refused *client.RefusedError
@@ -45,29 +45,29 @@ func TestRegisteredNameIsExclusive(t *testing.T) {
 	step(willa, 0, "", send("willa")...)
 	step(eve, exitFailed, "is registered to another user", send("willa")...)
 	step(eve, exitFailed, "looks like willa", send("w-illa")...)
-	step(eve, exitFailed, "is registered to another user", "people", "--router", router, "claim", "willa")
+	step(eve, exitFailed, "is registered to another user", "user", "--router", router, "register", "willa")
 	operator := func(words ...string) []string {
-		return append([]string{"people", "--router", router, "--data", c.dir}, words...)
+		return append(words, "--router", router, "--data", c.dir)
 	}
 	out, _ := pxInHome(eve, "tail", "--router", router, "--room", "owned", "--no-follow", "--json")
 	if lines := strings.Split(strings.TrimSpace(out), "\n"); !strings.HasSuffix(lines[len(lines)-1], `"own":true}`) {
 		t.Errorf("what willa has said is not shown as hers:\n%s", out)
 	}
-	step(eve, 0, "", operator("block", "willa")...)
+	step(eve, 0, "", operator("user", "block", "willa")...)
 	step(willa, exitFailed, "blocked", send("willa")...)
-	step(eve, 0, "", operator("unblock", "willa")...)
+	step(eve, 0, "", operator("user", "unblock", "willa")...)
 	step(willa, 0, "", send("willa")...)
 	const reserved = "the name px is reserved for system messages"
 	step(eve, exitFailed, reserved, send("px")...)
 	step(eve, exitFailed, reserved, send("p-x")...)
-	step(eve, exitUsage, reserved, operator("keep", "p-x")...)
-	step(eve, exitUsage, reserved, "people", "--router", router, "claim", "px-")
-	step(eve, 0, "", operator("keep", "deploy-bot")...)
+	step(eve, exitUsage, reserved, operator("user", "reserve", "p-x")...)
+	step(eve, exitUsage, reserved, "user", "--router", router, "register", "px-")
+	step(eve, 0, "", operator("user", "reserve", "deploy-bot")...)
 	step(eve, 0, "", send("deploy-bot")...)
-	step(eve, exitFailed, "reserved for bots", "people", "--router", router, "claim", "deploy-bot")
-	step(eve, exitFailed, "choose a name other than 0perator", "people", "--router", router, "claim", "0perator")
-	step(eve, 0, "willa 1 key", operator("list")...)
-	step(eve, 0, "deploy-bot kept for programs without a key", operator("list")...)
+	step(eve, exitFailed, "reserved for bots", "user", "--router", router, "register", "deploy-bot")
+	step(eve, exitFailed, "choose a name other than 0perator", "user", "--router", router, "register", "0perator")
+	step(eve, 0, "willa 1 device", operator("user", "list")...)
+	step(eve, 0, "deploy-bot reserved for bots without a key", operator("user", "list")...)
 }
 
 func TestRegistrationIgnoresDamagedServersFile(t *testing.T) {
@@ -78,7 +78,7 @@ func TestRegistrationIgnoresDamagedServersFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(t, "zara has her name", func() bool {
-		out, code := pxInHome(home, "people", "--router", router, "claim", "zara")
+		out, code := pxInHome(home, "user", "--router", router, "register", "zara")
 		return code == 0 && strings.Contains(out, "zara is your own name")
 	})
 }
@@ -89,26 +89,28 @@ func TestDeviceCodeWorksOnce(t *testing.T) {
 	c := useSharedCluster(t, "computers")
 	t.Parallel()
 	routers := []string{c.router, c.relay}
-	people := func(home string, n int, words ...string) (out string, code int) {
-		return pxInHome(home, append([]string{"people", "--router", routers[n]}, words...)...)
+	run := func(home string, n int, words ...string) (out string, code int) {
+		return pxInHome(home, append(words, "--router", routers[n])...)
 	}
 	first := t.TempDir()
-	await(t, "xena has her name", func() bool { _, code := people(first, 0, "claim", "xena"); return code == 0 })
+	await(t, "xena has her name", func() bool { _, code := run(first, 0, "user", "register", "xena"); return code == 0 })
 	code := func(home string, words ...string) string {
 		t.Helper()
-		out, status := people(home, 0, words...)
+		out, status := run(home, 0, words...)
 		if status != 0 {
 			t.Fatal(out)
 		}
 		return regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(out)
 	}
 	for range 3 {
-		device := code(first, "device", "xena")
+		device := code(first, "device", "add", "xena")
 		var wg sync.WaitGroup
 		outs, codes := make([]string, 2), make([]int, 2)
 		for i := range outs {
 			home := t.TempDir()
-			wg.Go(func() { outs[i], codes[i] = people(home, i, "claim", "--code", strings.ToUpper(device), "xena") })
+			wg.Go(func() {
+				outs[i], codes[i] = run(home, i, "user", "register", "--code", strings.ToUpper(device), "xena")
+			})
 		}
 		wg.Wait()
 		for i := range outs {
@@ -118,14 +120,14 @@ func TestDeviceCodeWorksOnce(t *testing.T) {
 		}
 	}
 	lost := t.TempDir()
-	given := code(t.TempDir(), "--data", c.dir, "code", "xena")
-	if out, status := people(lost, 1, "claim", "--code", given, "xena"); status != 0 {
+	given := code(t.TempDir(), "user", "recover", "--data", c.dir, "xena")
+	if out, status := run(lost, 1, "user", "register", "--code", given, "xena"); status != 0 {
 		t.Error(out)
 	}
 	if out, status := pxInHome(lost, "send", "--router", routers[1], "--user", "xena", "--room", "computers", "hi"); status != 0 {
 		t.Errorf("right after that: %s", out)
 	}
-	if out, status := people(t.TempDir(), 0, "device", "xena"); status != exitFailed || !strings.Contains(out, "is registered to another user") {
+	if out, status := run(t.TempDir(), 0, "device", "add", "xena"); status != exitFailed || !strings.Contains(out, "is registered to another user") {
 		t.Errorf("a stranger's code: %d, %s", status, out)
 	}
 }
@@ -135,7 +137,7 @@ func TestKeyIsNotUsedAtNewAddressUnasked(t *testing.T) {
 	c, home := useSharedCluster(t, "moved"), t.TempDir()
 	t.Parallel()
 	old, moved := c.router, c.relay
-	await(t, "yves has her name", func() bool { _, code := pxInHome(home, "people", "--router", old, "claim", "yves"); return code == 0 })
+	await(t, "yves has her name", func() bool { _, code := pxInHome(home, "user", "--router", old, "register", "yves"); return code == 0 })
 	send := func() (string, int) {
 		return pxInHome(home, "send", "--router", moved, "--user", "yves", "--room", "moved", "hi")
 	}
@@ -143,7 +145,7 @@ func TestKeyIsNotUsedAtNewAddressUnasked(t *testing.T) {
 		out, code := send()
 		return code == exitFailed && strings.Contains(out, "px user register --router "+moved+" --same-as "+old+" yves")
 	})
-	if out, code := pxInHome(home, "people", "claim", "--router", moved, "--same-as", old, "yves"); code != 0 {
+	if out, code := pxInHome(home, "user", "register", "--router", moved, "--same-as", old, "yves"); code != 0 {
 		t.Error(out)
 	}
 	if out, code := send(); code != 0 {
@@ -191,7 +193,7 @@ func TestBlockingEndsRunningCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-shown
-	if out, code := pxInHome(t.TempDir(), "people", "--router", router, "--data", c.dir, "block", "mallory"); code != 0 {
+	if out, code := pxInHome(t.TempDir(), "user", "--router", router, "--data", c.dir, "block", "mallory"); code != 0 {
 		t.Fatal(out)
 	}
 	const why = "the name mallory is blocked; ask an operator to unblock it"

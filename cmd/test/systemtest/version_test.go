@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/comms"
 )
 
 // TestVersion covers every way to ask, because errors may tell users that they need a newer px.
 func TestVersion(t *testing.T) {
 	t.Parallel()
 	out, errs, code := px("version")
-	if code != 0 || errs != "" || !strings.HasPrefix(out, "px "+app.Release+",") || !strings.Contains(out, runtime.Version()+" "+runtime.GOOS+"/"+runtime.GOARCH+"\n") || !strings.Contains(out, "\nspeaks: clients 1, members 1\nstores: SQLite schema 8, JetStream schema 8\n") {
+	if code != 0 || errs != "" || !strings.HasPrefix(out, "px "+comms.Release+",") || !strings.Contains(out, runtime.Version()+" "+runtime.GOOS+"/"+runtime.GOARCH+"\n") || !strings.Contains(out, "\nprotocols: client 1, node 1\nstorage: SQLite schema 8, JetStream schema 8\n") {
 		t.Errorf("%d, %s%s", code, out, errs)
 	}
 	for _, flag := range []string{"--version", "-v"} {
@@ -26,7 +26,7 @@ func TestVersion(t *testing.T) {
 		Version, Go                      string
 		Wire, Members, SQLite, JetStream int
 	}
-	if err := json.Unmarshal([]byte(text), &got); err != nil || got.Wire != 1 || got.Members != 1 || got.SQLite != 8 || got.JetStream != 8 || got.Go != runtime.Version() || got.Version != app.Release {
+	if err := json.Unmarshal([]byte(text), &got); err != nil || got.Wire != 1 || got.Members != 1 || got.SQLite != 8 || got.JetStream != 8 || got.Go != runtime.Version() || got.Version != comms.Release {
 		t.Errorf("%s: %+v, %v", text, got, err)
 	}
 	if _, errs, code := px("version", "x"); code != exitUsage {

@@ -27,7 +27,7 @@ func TestLongWebRequiredSignOn(t *testing.T) {
 	provider := startProvider(t, map[string]*providerUser{"1": {Username: "ada.l@example.org", Name: "Ada Lovelace", Groups: []string{"staff"}}})
 	chromium, term, dir, home, relay := startChromium(t), newTerminal(t), t.TempDir(), t.TempDir(), freeAddr(t)
 	startShard(t, dir, "s1")
-	node := start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--http=", "--hooks", "127.0.0.1:0", "--web-url", provider.web)
+	node := start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--http=", "--webhook-listen", "127.0.0.1:0", "--web-url", provider.web)
 	start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", relay, "--public", relay, "--http=")
 	router := node.addr("client")
 	provider.startWeb(dir, router)

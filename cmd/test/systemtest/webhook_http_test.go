@@ -113,8 +113,8 @@ func TestHTTPStreamEndsWithItsAccess(t *testing.T) {
 	web := c.nodes[2].addr("hooks")
 	owner := registerUsers(t, c.router, "streamowner")["streamowner"]
 	for i, command := range []string{
-		"room ROOM ban USER", "room ROOM ban USER 1h", "room ROOM close", "people block USER", "people delete USER", "people remove USER READER",
-		"private room ROOM ban USER", "private room ROOM none USER", "private room ROOM close", "private people block USER", "private people delete USER", "private people remove USER READER",
+		"room ROOM ban USER", "room ROOM ban USER 1h", "room ROOM close", "user block USER", "user delete USER", "device remove USER READER",
+		"private room ROOM ban USER", "private room ROOM reset USER", "private room ROOM close", "private user block USER", "private user delete USER", "private device remove USER READER",
 	} {
 		t.Run(command, func(t *testing.T) {
 			must := func(err error) {

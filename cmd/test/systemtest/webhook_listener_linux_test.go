@@ -13,9 +13,9 @@ func TestWebhookListenerIsOffByDefault(t *testing.T) {
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
 	args := []string{"router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0"}
-	without, with := start(t, args...), start(t, append(args, "--hooks", "127.0.0.1:0")...)
+	without, with := start(t, args...), start(t, append(args, "--webhook-listen", "127.0.0.1:0")...)
 	if n, more := listeners(t, without), listeners(t, with); n != 2 || more != 3 || strings.Contains(without.ready, "hooks") {
-		t.Errorf("the router listens at %d addresses, and with --hooks at %d; want 2, for clients and gossip, and 3. It says %s", n, more, without.ready)
+		t.Errorf("the router listens at %d addresses, and with --webhook-listen at %d; want 2, for clients and gossip, and 3. It says %s", n, more, without.ready)
 	}
 }
 

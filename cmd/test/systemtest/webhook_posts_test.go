@@ -41,7 +41,7 @@ func startWebhookCluster(t testing.TB, shards, routers int) *webhookCluster {
 
 func startWebhookRouter(t testing.TB, dir, hooks string) *process {
 	t.Helper()
-	return start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", hooks)
+	return start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", hooks)
 }
 
 // url returns the webhook URL at a router.
@@ -74,7 +74,7 @@ func (c *webhookCluster) messages() (texts []string) {
 // createWebhook creates a webhook for a name and room, and returns its URL.
 func createWebhook(t testing.TB, router *process, dir, name, room string) string {
 	t.Helper()
-	out, errs, code := px("hook", "--router", router.addr("client"), "--data", dir, name, room)
+	out, errs, code := px("webhook", "create", "--router", router.addr("client"), "--data", dir, name, room)
 	if code != 0 {
 		t.Fatal(errs)
 	}

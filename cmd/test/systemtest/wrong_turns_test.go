@@ -89,7 +89,7 @@ func (turn wrongTurn) try(t *testing.T) {
 	}
 	term := newTerminal(t)
 	run := func(window, command string) *pane {
-		return term.open(window, 700, 20, "trap : INT; PX_PATIENCE= "+pxBinary()+" "+expand(command)+"; echo status $?; exec cat")
+		return term.open(window, 700, 20, "trap : INT; PX_REQUEST_TIMEOUT= "+pxBinary()+" "+expand(command)+"; echo status $?; exec cat")
 	}
 	see := func(w *pane, text string) {
 		await(t, "the text "+text, func() bool { return strings.Contains(words(w.screen()), text) })

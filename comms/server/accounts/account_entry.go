@@ -121,7 +121,7 @@ func (e *Entry) encode() string {
 	for _, h := range e.Webhooks {
 		tokens = append(tokens, h.encodeTokens()...)
 	}
-	if kind := tokenPush; e.Phone.URL != "" { // Older versions treat the push URL token as a device key, and so preserve it.
+	if kind := tokenPush; e.Phone.URL != "" {
 		if e.Phone.Text {
 			kind = tokenPushText
 		}

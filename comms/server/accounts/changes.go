@@ -30,7 +30,6 @@ func (l *changeLog) add(name string) {
 // State is a comparable version of the directory. If two States differ, accounts may have changed or expired
 // between them.
 type State struct {
-	enabled    bool
 	applied    comms.Position
 	deadline   int64
 	general    uint64
@@ -42,7 +41,7 @@ func (d *Directory) State() State {
 	deadline := d.nextDeadline(time.Now())
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return State{d.Enabled(), d.applied, deadline, d.changes.general, len(d.changes.registered)}
+	return State{d.applied, deadline, d.changes.general, len(d.changes.registered)}
 }
 
 // Concerned is a set of users. Its zero value has all.
@@ -58,7 +57,7 @@ func (d *Directory) ConcernedSince(earlier State) Concerned {
 	now := d.State()
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	isSameMode := now.enabled == earlier.enabled && now.deadline == earlier.deadline
+	isSameMode := now.deadline == earlier.deadline
 	if !isSameMode || d.changes.general != earlier.general {
 		return Concerned{}
 	}

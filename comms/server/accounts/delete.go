@@ -22,7 +22,7 @@ func (e *Entry) requestDeletion(c comms.ChangeName, now time.Time) error {
 	return nil
 }
 
-// delete reduces the entry to a tombstone that retires the name. Older versions see it as blocked. If the user's
+// delete reduces the entry to a tombstone that retires the name. If the user's
 // invitation is still live, the entry keeps counting as one of its uses; otherwise the code would work again.
 func (d *Directory) delete(e *Entry, c comms.ChangeName, now time.Time) error {
 	if !e.Claimed {

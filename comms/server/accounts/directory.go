@@ -17,8 +17,7 @@ const Room = "@people"
 // Directory is an in-memory replica of all accounts, invitations and cluster-wide settings. It is safe for concurrent
 // use.
 type Directory struct {
-	enabled atomic.Bool                 // whether accounts are enabled; false while storage has the first release's format
-	policy  atomic.Pointer[timedPolicy] // registration policy, or nil if never set; written with mu held
+	policy atomic.Pointer[timedPolicy] // registration policy, or nil if never set; written with mu held
 
 	hasBots      atomic.Bool  // see HasBots
 	hasExternals atomic.Bool  // any account is or was external
@@ -52,16 +51,15 @@ type contents struct {
 	defaultFileLimit int64            // see SetDefaultFileLimit
 }
 
-// New returns an empty directory that is ready for use, with accounts enabled.
+// New returns an empty directory that is ready for use.
 func New() *Directory {
 	d := NewUnloaded()
 	d.MarkLoaded()
-	d.Enable()
 	return d
 }
 
 // NewUnloaded returns an empty directory that has yet to be loaded. It rejects every name until MarkLoaded is called,
-// because any name might be registered. Accounts are disabled until Enable is called.
+// because any name might be registered.
 func NewUnloaded() *Directory {
 	return &Directory{loading: true, contents: contents{
 		byFoldedName: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{},
@@ -70,7 +68,7 @@ func NewUnloaded() *Directory {
 	}}
 }
 
-// MarkLoaded marks the directory as loaded. Call it after reading Room to its end, or if accounts are disabled.
+// MarkLoaded marks the directory as loaded. Call it after reading Room to its end.
 func (d *Directory) MarkLoaded() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -86,14 +84,6 @@ func (d *Directory) Loaded() bool {
 
 // ErrNotLoaded is the retryable error for requests made before the directory is loaded.
 var ErrNotLoaded = &comms.Error{Code: comms.CodeNotReady, Message: "accounts are not loaded yet; px status may show why", Retry: 1000}
-
-// Enabled reports whether accounts are enabled. They are disabled while storage has the format of the first release,
-// and the cluster then accepts everything that release did: the later limits and reserved names apply only after
-// Enable.
-func (d *Directory) Enabled() bool { return d.enabled.Load() }
-
-// Enable enables accounts.
-func (d *Directory) Enable() { d.enabled.Store(true) }
 
 // LastApplied returns the position of the last applied record, or zero if there is none.
 func (d *Directory) LastApplied() comms.Position {
@@ -204,10 +194,8 @@ func (d *Directory) Check(name, key string) (authenticated bool, err error) {
 
 // checkLocked is Check for a caller that holds d.mu.
 func (d *Directory) checkLocked(name, key string) (authenticated bool, err error) {
-	if d.Enabled() {
-		if err := CheckNotReserved(name); err != nil {
-			return false, err
-		}
+	if err := CheckNotReserved(name); err != nil {
+		return false, err
 	}
 	e := d.withoutLapsedCredentials(d.byFoldedName[Fold(name)])
 	token, isToken := d.webhooks[key]

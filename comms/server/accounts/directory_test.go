@@ -107,7 +107,7 @@ func TestNoticeUserNameIsRejected(t *testing.T) {
 	}
 }
 
-// Rooms report operator actions under this name. Once accounts are enabled, it and its lookalikes cannot be
+// Rooms report operator actions under this name. It and its lookalikes cannot be
 // registered, reserved or used by guests.
 func TestOperatorUserNameIsRejected(t *testing.T) {
 	d := New()
@@ -125,11 +125,6 @@ func TestOperatorUserNameIsRejected(t *testing.T) {
 	}
 	if code := change(d, "operators", comms.ClaimName, "A"); code != "" {
 		t.Errorf("another name: %q", code)
-	}
-	first := NewUnloaded()
-	first.MarkLoaded()
-	if err := first.CheckLogin("operator", ""); err != nil {
-		t.Errorf("in a cluster of the first release: %v", err)
 	}
 }
 

@@ -1,7 +1,6 @@
 package accounts
 
 import (
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -137,15 +136,4 @@ func TestClaimDemotesOnlyWhenItAppears(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestOldGatewayCannotSignOnBesideExternalAccounts(t *testing.T) {
-	c := signOnAs("nina", "nina", "nina", registers)
-	c.Value = strings.Replace(c.Value, "external=false&", "", 1)
-	if got := applyAt(establishedTeam(t), time.Now(), c); got != "" {
-		t.Errorf("without external accounts: got %s, want success", got)
-	}
-	if got := applyAt(teamWithExternal(t), time.Now(), c); got != errOldGateway.Code {
-		t.Errorf("with an external account: got %q, want %q", got, errOldGateway.Code)
-	}
 }

@@ -16,8 +16,8 @@ import (
 // room's name, separated by a space, or empty once the pin is removed. The key cannot collide with a username.
 const pinPrefix = "@pin."
 
-// exceptionMark replaces the room's name in the stored form of an exception. Earlier releases read that as an ordinary
-// pin, so they compute the same partition table. No operator's pin has the mark, because it is a private room's name.
+// exceptionMark replaces the room's name in the stored form of an exception.
+// No operator's pin has the mark, because it is a private room's name.
 const exceptionMark = "@rebalance"
 
 // tokenRebalance is followed by the result of RebalanceWindow in the server's settings.

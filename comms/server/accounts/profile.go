@@ -11,8 +11,7 @@ import (
 )
 
 // tokenProfile is followed by DAY:CHANGES:SEQ:HASH:NAME, with @ for each space of the name. The profile is part of the
-// account's entry, because deleting an account erases only the records under its key. Older versions preserve the
-// token as a device key.
+// account's entry, because deleting an account erases only the records under its key.
 const tokenProfile = "profile:"
 
 // maxProfileChanges limits a user's changes per day. Each change appends the whole entry to Room, and makes every node

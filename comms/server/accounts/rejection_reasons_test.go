@@ -16,7 +16,6 @@ func rejectionOf(d *Directory, c comms.ChangeName) error {
 	return err
 }
 
-// Routers before 0.6.0 drop the reason, so clients must also recognize these rejections by their wording.
 func TestRejectionsOfLoginsHaveReasons(t *testing.T) {
 	private, invited := privateServer(t), New()
 	mustApply(t, private, claimWithCode("eve", "code"))
@@ -35,13 +34,8 @@ func TestRejectionsOfLoginsHaveReasons(t *testing.T) {
 		{required.errExpired(&Entry{Claimed: true, Identity: new(Identity)}), comms.ReasonExpired},
 		{ErrNotOperator, ""},
 	} {
-		refused := *comms.AsError(test.err)
-		if refused.Reason != test.want {
-			t.Errorf("%v: got the reason %q, want %q", test.err, refused.Reason, test.want)
-		}
-		refused.Reason = ""
-		if got := access.Reason(&refused); got != test.want {
-			t.Errorf("%v, through an older router: got the reason %q, want %q", test.err, got, test.want)
+		if got := access.Reason(test.err); got != test.want {
+			t.Errorf("%v: got the reason %q, want %q", test.err, got, test.want)
 		}
 	}
 }

@@ -45,12 +45,12 @@ const (
 	MaxFileLimit     = 100 << 20
 )
 
-// RequiresVersion6 reports whether the words of a comms.SetAccess allow files that earlier releases would delete.
+// RequiresVersion6 reports whether the words of a comms.SetAccess allow files above comms.MaxFileSize.
 func RequiresVersion6(words []string) bool {
 	return serverSettings{}.with(strings.Join(words, " ")).fileLimit > comms.MaxFileSize
 }
 
-// RequiresVersion5 reports whether the words of a comms.SetAccess choose something that earlier releases would ignore.
+// RequiresVersion5 reports whether the words of a comms.SetAccess choose a setting that requires storage version 5.
 func RequiresVersion5(words []string) bool {
 	return slices.Contains(words, AccessPrivate) || slices.Contains(words, RecoveryOperators)
 }

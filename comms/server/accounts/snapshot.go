@@ -13,7 +13,7 @@ import (
 // record, and the snapshotHash. Change the first word whenever the snapshot format changes.
 const snapshotHeader = "px-names-1 %q %d %d %x\n"
 
-// datedSnapshot precedes the header if a line has a snapshotDate. Releases up to 0.9.0 then read the accounts room instead.
+// datedSnapshot precedes the header if a line has a snapshotDate.
 const datedSnapshot = "dated-"
 
 // Save returns a snapshot of the directory, with one line per entry. The snapshot includes storageID, so that Load

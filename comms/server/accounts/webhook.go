@@ -89,9 +89,7 @@ func (d *Directory) indexWebhooks(before, after []Webhook) {
 }
 
 // encodeTokens returns the tokens that represent the webhook in an encoded Entry: its key, a description and its
-// creator. Older px versions without webhooks treat the first two as device keys that nobody can log in with. Those
-// versions preserve the tokens' order, and list and count them as two devices. If a user removes either device on such
-// a version, the webhook is disabled.
+// creator.
 func (h *Webhook) encodeTokens() []string {
 	kind := tokenWebhook
 	if h.Reads {

@@ -77,7 +77,7 @@ type Comparison struct {
 }
 
 // Observe records the Unix milliseconds in a reply that has just arrived, to a request that was sent at the given time.
-// It ignores 0, because releases up to 0.9.0 send no time.
+// It ignores 0, which means that the time is unknown.
 func (c *Comparison) Observe(host string, unixMilli int64, sent time.Time) {
 	if unixMilli == 0 {
 		return

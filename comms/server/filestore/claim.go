@@ -36,7 +36,7 @@ const (
 	// A process starts a new probation after a pause between these limits. After a longer one, a running original has
 	// replaced the claim anyway.
 	minPause, maxPause = ClaimInterval * 3 / 2, 2 * idleRenewal
-	// renewalRequest ends a claim whose owner is to replace it. Release 0.10.0 reads it as a fork that matches nothing.
+	// renewalRequest ends a claim whose owner is to replace it.
 	renewalRequest = " ?"
 	// keptClaims is how many earlier claims stay valid, because another node's write to the bucket may arrive late.
 	keptClaims = 16

@@ -28,7 +28,6 @@ type watchedCluster struct {
 	t                *testing.T
 	s3               *s3test.Memory
 	machines         []*machine
-	hasOldNodes      atomic.Bool
 	requests, writes atomic.Int64
 	refuses          atomic.Pointer[func(*http.Request) bool]
 }
@@ -71,9 +70,9 @@ func (c *watchedCluster) resume(s *filestore.Tiered) *machine {
 		running.Wait()
 	}}
 	for range 3 {
-		running.Go(func() { s.Watch(ctx, c.hasOldNodes.Load, func(h filestore.Health) { m.health.Store(&h) }) })
+		running.Go(func() { s.Watch(ctx, func(h filestore.Health) { m.health.Store(&h) }) })
 	}
-	running.Go(func() { s.KeepMeasuring(ctx, c.hasOldNodes.Load) })
+	running.Go(func() { s.KeepMeasuring(ctx) })
 	c.t.Cleanup(m.stop)
 	return m
 }
@@ -102,11 +101,6 @@ func TestIdleClusterRarelyWritesOrLists(t *testing.T) {
 		t.Logf("%d requests and %d writes in a day", requests, writes)
 		if requests >= 20_000 || requests < 3*5760 || writes >= 100 {
 			t.Errorf("got %d requests and %d writes, want a read every 15 s, and under 20,000 and 100", requests, writes)
-		}
-		c.expectHealthy()
-		c.hasOldNodes.Store(true)
-		if _, writes := c.countFor(10 * time.Minute); writes < 40 {
-			t.Errorf("got %d writes in 10 minutes with old nodes, want one every 15 s", writes)
 		}
 		c.expectHealthy()
 	})

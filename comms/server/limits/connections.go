@@ -30,14 +30,10 @@ const (
 // ConnLimiter limits the connections that a process accepts, so that enough file descriptors remain for storage. It also
 // enforces the per-address limits. All listeners of a process share one.
 type ConnLimiter struct {
-	descriptors int         // the process's file descriptor limit
-	limited     func() bool // reports whether the per-address limits and the reserve for storage apply
-	withReserve connLimits  // limits that reserve descriptors for storage; used while limited returns true
-	// withoutReserve holds limits that reserve no descriptors for storage, as in px's first release. They apply while
-	// limited returns false.
-	withoutReserve connLimits
-	open           atomic.Int64 // currently open connections
-	logged         atomic.Bool  // the warning about rejected clients has been logged
+	descriptors int // the process's file descriptor limit
+	limits      connLimits
+	open        atomic.Int64 // currently open connections
+	logged      atomic.Bool  // the warning about rejected clients has been logged
 
 	addresses     addressLimiter
 	acceptLimiter acceptLimiter
@@ -58,7 +54,7 @@ func NewConnLimiter(storageDescriptors int) *ConnLimiter {
 
 func newLimiter(limit, storageDescriptors int) *ConnLimiter {
 	return &ConnLimiter{
-		descriptors: limit, limited: func() bool { return true }, withReserve: connLimitsFor(limit, storageDescriptors), withoutReserve: connLimitsFor(limit, 0),
+		descriptors: limit, limits: connLimitsFor(limit, storageDescriptors),
 		addresses: addressLimiter{exempt: Loopback(), faults: &health.Registry{}, logger: slog.New(slog.DiscardHandler), byAddr: map[netip.Addr]*addressUsage{}},
 	}
 }
@@ -73,21 +69,9 @@ func connLimitsFor(limit, storageDescriptors int) connLimits {
 	return connLimits{int64(clients), int64(logins), int64(clients + min(nodeConnections, clients/4+1))}
 }
 
-// currentLimits returns the connection limits currently in effect.
-func (p *ConnLimiter) currentLimits() *connLimits {
-	if p.limited() {
-		return &p.withReserve
-	}
-	return &p.withoutReserve
-}
-
 // SetExempt sets the networks that are exempt from per-address limits, such as those of proxies. The default is Loopback.
 // Call it before Accept.
 func (p *ConnLimiter) SetExempt(networks []netip.Prefix) { p.addresses.exempt = networks }
-
-// LimitWhile applies the per-address limits and the reserve for storage only while limited returns true. By default
-// they always apply. Call it before Accept.
-func (p *ConnLimiter) LimitWhile(limited func() bool) { p.limited = limited }
 
 // ReportTo sets where rejections of an address are reported. Call it before Accept.
 func (p *ConnLimiter) ReportTo(faults *health.Registry, logger *slog.Logger) {
@@ -103,13 +87,13 @@ func (p *ConnLimiter) ReportTo(faults *health.Registry, logger *slog.Logger) {
 func (p *ConnLimiter) Accept(nc net.Conn, l *PreLogin, secure bool, logger *slog.Logger) bool {
 	p.acceptLimiter.wait()
 	if addr := p.CountedAddr(nc.RemoteAddr()); addr.IsValid() {
-		if refusal := p.addresses.admitConnection(addr, time.Now(), p.limited()); refusal != nil {
+		if refusal := p.addresses.admitConnection(addr, time.Now()); refusal != nil {
 			l.rejected.Add(1)
 			reject(nc, *refusal, secure)
 			return false
 		}
 	}
-	taken, bounds := p.open.Add(1), p.currentLimits()
+	taken, bounds := p.open.Add(1), p.limits
 	if taken <= bounds.clients {
 		return true
 	}
@@ -134,7 +118,7 @@ func reject(nc net.Conn, why comms.Error, secure bool) {
 // TakeQuota charges the creation of a resource to an address. It returns a *comms.Error if the quota is exhausted.
 // Call RefundQuota if the resource is not created after all.
 func (p *ConnLimiter) TakeQuota(what Quota, from net.Addr) error {
-	if addr := p.LimitedAddr(from); addr.IsValid() {
+	if addr := p.CountedAddr(from); addr.IsValid() {
 		return p.addresses.takeQuota(addr, what, time.Now())
 	}
 	return nil
@@ -142,7 +126,7 @@ func (p *ConnLimiter) TakeQuota(what Quota, from net.Addr) error {
 
 // RefundQuota refunds the quota charged by TakeQuota.
 func (p *ConnLimiter) RefundQuota(what Quota, from net.Addr) {
-	if addr := p.LimitedAddr(from); addr.IsValid() {
+	if addr := p.CountedAddr(from); addr.IsValid() {
 		p.addresses.refundQuota(addr, what)
 	}
 }
@@ -154,7 +138,7 @@ func (p *ConnLimiter) Add() { p.open.Add(1) }
 // Move returns the reason, and adds one to l.Rejected.
 func (p *ConnLimiter) Move(from, to net.Addr, l *PreLogin) *comms.Error {
 	if addr := p.CountedAddr(to); addr.IsValid() {
-		if refusal := p.addresses.admitConnection(addr, time.Now(), p.limited()); refusal != nil {
+		if refusal := p.addresses.admitConnection(addr, time.Now()); refusal != nil {
 			l.rejected.Add(1)
 			return refusal
 		}
@@ -178,17 +162,17 @@ func (p *ConnLimiter) Free(from net.Addr) {
 	if addr := p.CountedAddr(from); addr.IsValid() {
 		p.addresses.disconnect(addr)
 	}
-	if p.open.Add(-1) <= p.currentLimits().clients/2 && p.logged.Load() {
+	if p.open.Add(-1) <= p.limits.clients/2 && p.logged.Load() {
 		p.logged.Store(false)
 	}
 }
 
 // Full reports whether a shard must currently reject a client's Hello.
-func (p *ConnLimiter) Full() bool { return p.open.Load() > p.currentLimits().clients }
+func (p *ConnLimiter) Full() bool { return p.open.Load() > p.limits.clients }
 
 // FullForLogins is like Full, for a router. If the process also runs shards, it rejects clients earlier, because
 // logged-in users still need a connection to each shard that has one of their rooms.
-func (p *ConnLimiter) FullForLogins() bool { return p.open.Load() > p.currentLimits().logins }
+func (p *ConnLimiter) FullForLogins() bool { return p.open.Load() > p.limits.logins }
 
 // Reject returns the error for a client that is rejected because the server is full, and adds one to l.Rejected. It
 // logs a warning once, and again only after the number of connections has fallen to half the limit.
@@ -196,7 +180,7 @@ func (p *ConnLimiter) Reject(l *PreLogin, logger *slog.Logger) comms.Error {
 	l.rejected.Add(1)
 	if p.logged.CompareAndSwap(false, true) {
 		logger.Warn("rejecting new clients because the open file limit is too low: raise the limit (LimitNOFILE in systemd, ulimit -n in a shell)",
-			"limit", p.descriptors, "clients", p.currentLimits().clients)
+			"limit", p.descriptors, "clients", p.limits.clients)
 	}
 	return comms.Error{Code: comms.CodeTooMany, Message: "the server has reached its connection limit; try again later", Retry: retryDelay.Milliseconds()}
 }

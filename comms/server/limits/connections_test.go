@@ -31,15 +31,11 @@ func TestBoundsReserveDescriptorsForStorage(t *testing.T) {
 	}
 }
 
-func TestNoDescriptorsAreReservedWithoutLimits(t *testing.T) {
+func TestDescriptorsAreReservedForStorage(t *testing.T) {
 	p := newLimiter(1024, 271*8)
 	p.open.Store(600)
 	if !p.Full() || !p.FullForLogins() {
 		t.Error("600 clients leave no place for the store")
-	}
-	p.LimitWhile(func() bool { return false })
-	if p.Full() || p.FullForLogins() {
-		t.Error("600 clients are too many")
 	}
 }
 
@@ -63,7 +59,7 @@ func TestConnectionOverLimitIsRejectedWithReason(t *testing.T) {
 			}
 			return accepted, <-said
 		}
-		for range p.currentLimits().all {
+		for range p.limits.all {
 			if ok, _ := come(false); !ok {
 				t.Fatalf("refused with %d connections", p.open.Load())
 			}
@@ -80,13 +76,13 @@ func TestConnectionOverLimitIsRejectedWithReason(t *testing.T) {
 		if n := strings.Count(log.String(), "LimitNOFILE"); n != 1 {
 			t.Errorf("logged %d times:\n%s", n, &log)
 		}
-		for range p.currentLimits().all {
+		for range p.limits.all {
 			p.Free(nil)
 		}
-		for range p.currentLimits().all + 1 {
+		for range p.limits.all + 1 {
 			come(false)
 		}
-		if n := strings.Count(log.String(), "LimitNOFILE"); n != 2 || p.open.Load() != p.currentLimits().all {
+		if n := strings.Count(log.String(), "LimitNOFILE"); n != 2 || p.open.Load() != p.limits.all {
 			t.Errorf("logged %d times, with %d connections at the end:\n%s", n, p.open.Load(), &log)
 		}
 	})
@@ -98,7 +94,7 @@ func TestSilentPendingConnectionIsEvictedWhenFull(t *testing.T) {
 		p, l := newLimiter(16, 1000), NewPreLogin(4)
 		var ended []string
 		l.Enter(netip.Addr{}, func(code string) { ended = append(ended, code) })
-		p.open.Store(p.currentLimits().clients)
+		p.open.Store(p.limits.clients)
 		ours, theirs := net.Pipe()
 		defer ours.Close()
 		defer theirs.Close()

@@ -83,15 +83,6 @@ func Address(ip string) net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(addr, 0))
 }
 
-// LimitedAddr returns the address whose limits apply to remote, or the zero Addr if remote is exempt or limits are
-// disabled.
-func (p *ConnLimiter) LimitedAddr(remote net.Addr) netip.Addr {
-	if !p.limited() {
-		return netip.Addr{}
-	}
-	return p.CountedAddr(remote)
-}
-
 // CountedAddr returns the address under which connections from remote are counted, or the zero Addr if it is exempt.
 // Connections are counted even while limits are disabled, because limits may be enabled before they close.
 func (p *ConnLimiter) CountedAddr(remote net.Addr) netip.Addr {
@@ -123,13 +114,12 @@ func (a *addressLimiter) usage(addr netip.Addr, now time.Time) *addressUsage {
 	return from
 }
 
-// admitConnection counts a new connection, or returns the error that rejects it. If limited is false, it never rejects.
-func (a *addressLimiter) admitConnection(addr netip.Addr, now time.Time, limited bool) *comms.Error {
+// admitConnection counts a new connection, or returns the error that rejects it.
+func (a *addressLimiter) admitConnection(addr netip.Addr, now time.Time) *comms.Error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	from := a.usage(addr, now)
 	switch {
-	case !limited:
 	case from.open >= maxConnections:
 		a.reportRejection(addr, "connections")
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("your address has reached the limit of %d connections", maxConnections), Retry: retryDelay.Milliseconds()}

@@ -36,11 +36,11 @@ func TestLimitedAddrGroupsAndExemptsAddresses(t *testing.T) {
 		"fe80::1:2:3:4%eth0":     "fe80::",
 		"::ffff:192.168.255.255": "192.168.255.255",
 	} {
-		if got := p.LimitedAddr(remoteAddr(remote)); got.IsValid() != (want != "") || got.IsValid() && got.String() != want {
+		if got := p.CountedAddr(remoteAddr(remote)); got.IsValid() != (want != "") || got.IsValid() && got.String() != want {
 			t.Errorf("%s counts as %v, want %q", remote, got, want)
 		}
 	}
-	if got := p.LimitedAddr(nil); got.IsValid() {
+	if got := p.CountedAddr(nil); got.IsValid() {
 		t.Errorf("no address counts as %v", got)
 	}
 }
@@ -54,7 +54,7 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 		p.ReportTo(faults, slog.New(slog.NewTextHandler(&log, nil)))
 		eve, ada := netip.MustParseAddr("203.0.113.7"), netip.MustParseAddr("203.0.113.8")
 		connect := func(addr netip.Addr) string {
-			if refused := p.addresses.admitConnection(addr, time.Now(), true); refused != nil {
+			if refused := p.addresses.admitConnection(addr, time.Now()); refused != nil {
 				return refused.Message
 			}
 			return ""
@@ -91,36 +91,6 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 		connect(ada)
 		if n := len(p.addresses.byAddr); n != 1 {
 			t.Errorf("%d addresses are known", n)
-		}
-	})
-}
-
-func TestLimitsEnabledLaterCountExistingConnections(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p, limited := newLimiter(100, 0), false
-		p.LimitWhile(func() bool { return limited })
-		eve := remoteAddr("203.0.113.7")
-		connect := func() *comms.Error { return p.addresses.admitConnection(p.CountedAddr(eve), time.Now(), limited) }
-		for i := range maxConnections + 1 {
-			if refused := connect(); refused != nil {
-				t.Fatalf("connection %d without limits: %s", i, refused)
-			}
-			if err := p.TakeQuota(RoomQuota, eve); err != nil {
-				t.Fatalf("room %d without limits: %s", i, err)
-			}
-		}
-		if p.LimitedAddr(eve).IsValid() {
-			t.Error("the address is limited although limits are off")
-		}
-		limited = true
-		if connect() == nil || !p.LimitedAddr(eve).IsValid() {
-			t.Error("there are no limits later")
-		}
-		for range 2 {
-			p.Free(eve)
-		}
-		if refused := connect(); refused != nil {
-			t.Errorf("after two have ended: %s", refused)
 		}
 	})
 }

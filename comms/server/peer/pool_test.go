@@ -186,15 +186,11 @@ func TestRefusalIsAnError(t *testing.T) {
 	})
 }
 
-// A tagged rejection must not complete an older untagged call. Older shards omit the tag when they do not know a
-// command.
+// A tagged rejection must not complete an older untagged call.
 func TestTaggedRejectionMatchesItsCall(t *testing.T) {
 	inBubble(t, func(c comms.Command) []comms.Event {
 		if name, ok := c.(comms.ChangeName); ok {
 			return []comms.Event{comms.Error{Code: comms.CodeNameTaken, Message: "no", Tag: name.Tag}, comms.StatusReport{Members: []comms.MemberStatus{}}}
-		}
-		if _, ok := c.(comms.Call); ok {
-			return []comms.Event{comms.Error{Code: comms.CodeUnknownType, Message: "no"}}
 		}
 		return []comms.Event{comms.PongEvent{}} // not a response to any call
 	}, func(t *testing.T, p *peer.Pool) {
@@ -205,9 +201,6 @@ func TestTaggedRejectionMatchesItsCall(t *testing.T) {
 		}()
 		synctest.Wait() // the status call is pending
 		var refused *comms.Error
-		if _, err := p.Call(t.Context(), "a", comms.Call{User: "ada", Room: "go", By: "bob", Tag: "t"}); !errors.As(err, &refused) || refused.Code != comms.CodeUnknownType {
-			t.Errorf("the call: got %v", err)
-		}
 		if _, err := p.Call(t.Context(), "a", comms.ChangeName{User: "ada", Do: comms.BlockName, Tag: "t"}); !errors.As(err, &refused) || refused.Code != comms.CodeNameTaken {
 			t.Errorf("the name: got %v", err)
 		}

@@ -236,7 +236,7 @@ func (l limitListener) Accept() (net.Conn, error) {
 func (s *Server) limitPerAddress(answer http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
 		at, _ := netip.ParseAddrPort(req.RemoteAddr) // cannot fail: net/http has formatted the address
-		from := s.opts.Limiter.LimitedAddr(net.TCPAddrFromAddrPort(at))
+		from := s.opts.Limiter.CountedAddr(net.TCPAddrFromAddrPort(at))
 		if !s.acquireResponseSlot(from) {
 			w.Header().Set("Retry-After", "1")
 			http.Error(w, "your IP address has too many requests in progress; finish reading their responses, then try again", http.StatusServiceUnavailable)

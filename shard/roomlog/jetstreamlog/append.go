@@ -79,7 +79,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	if len(records) == 0 {
 		return l.confirmOwner(ctx, p)
 	}
-	if err := l.narrowFenceIfDue(ctx, p, len(records)); err != nil {
+	if err := l.narrowFenceIfDue(ctx, p); err != nil {
 		return err
 	}
 	firstSeqs := firstSeqsOfNewRooms(records)

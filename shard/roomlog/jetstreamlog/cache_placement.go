@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Replicas move, and their holders may run an older release or lack the space for a cache. One goroutine per stream
+// Replicas move, and their holders may lack the space for a cache. One goroutine per stream
 // therefore keeps deciding whether this process caches the stream itself, or relies on the holders.
 
 // probeInterval is the time between probes while no holder has a working cache.

@@ -116,7 +116,7 @@ func errorOfRefusal(reply *nats.Msg) error {
 	case reasonPending:
 		return errCachePending
 	}
-	return errNoCache // This includes NATS's reply for a subject without subscribers, as with an older release.
+	return errNoCache // This includes NATS's reply for a subject without subscribers.
 }
 
 // encodeGob is used instead of JSON, which would change text that is not valid UTF-8.

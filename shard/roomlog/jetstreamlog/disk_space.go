@@ -29,7 +29,7 @@ type disk struct {
 	Layout
 }
 
-// Layout is what the machine of an embedded server knows about its cluster. Releases up to 0.7.0 report none.
+// Layout is what the machine of an embedded server knows about its cluster.
 type Layout struct {
 	Stores map[string]string `json:"stores,omitempty"` // the names of all machines with a server, by Raft ID
 	Voters int               `json:"voters,omitempty"` // of the smallest Raft group on this machine

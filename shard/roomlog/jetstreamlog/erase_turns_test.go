@@ -229,21 +229,6 @@ func TestReadPositionsCauseNoErasure(t *testing.T) {
 	expectSnapshot(t, l, want)
 }
 
-func TestReleaseSavesTheReadPositionsOfACrashedOwner(t *testing.T) {
-	t.Parallel()
-	url := natstest.Start(t, natstest.Config{}).URL()
-	crashed := openOwned(t, url)
-	mustAppend(t, crashed, roomlog.Record{Room: "@ada", Kind: roomlog.KindCreated}, setFact("@ada", 1, profiletext.JobKey, "cook"))
-	mustAppend(t, crashed, setFact("@ada", 2, comms.FactRead, "go:5"))
-	l := mustOpen(t, Options{URL: url, Cluster: crashed.cluster, Partitions: 2})
-	former, err := l.Owner(t.Context(), 0)
-	mustSucceed(t, err)
-	now, err := l.Acquire(t.Context(), 0, former, roomlog.Owner{Boot: "next"})
-	mustSucceed(t, err)
-	mustSucceed(t, l.Release(t.Context(), 0, now.Epoch, roomlog.Release{}))
-	expectSnapshot(t, l, "map[profile.job:cook read:go:5]")
-}
-
 // expectSnapshot checks the settings of @ada that releases up to 0.10.0 read.
 func expectSnapshot(t *testing.T, l retryLog, want string) {
 	t.Helper()

@@ -32,7 +32,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	defer done()
 	if !l.nc.IsConnected() {
 		return roomlog.Health{Stuck: true, Faults: []comms.Fault{{
-			What: "there is no connection to any of the NATS servers, which have the rooms", Remedy: "start the NATS servers or fix the network; px reconnects automatically",
+			What: "px cannot connect to any NATS server", Remedy: "start the NATS servers or fix the network; px reconnects automatically",
 		}}}
 	}
 	streams := []string{registryStream(l.cluster)}
@@ -94,7 +94,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	}
 	if len(silent) > 0 { // The outage comes first, because the faults of its servers only warn of one.
 		h.Faults = append(h.Faults, comms.Fault{
-			What:   fmt.Sprintf("streams without a leader, or whose leader has no majority: %s", strings.Join(silent, ", ")),
+			What:   fmt.Sprintf("too few replicas respond, so these streams store nothing: %s", strings.Join(silent, ", ")),
 			Remedy: l.noMajorityRemedy(disks),
 		})
 		away = append(away, disks.down()...) // No leader may be left to report them.
@@ -112,13 +112,13 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 			remedy = fmt.Sprintf("px runs on machine %s: check its log, and its connections to the other machines", server)
 		}
 		h.Faults = append(h.Faults, comms.Fault{
-			What:   fmt.Sprintf("NATS server %s does not answer, so rooms lack a copy, deleted text stays in the files, and the loss of one more server may stop all writing", server),
+			What:   fmt.Sprintf("NATS server %s does not respond, so rooms lack a replica, deleted text is not erased, and another failure may stop the chat", server),
 			Remedy: remedy,
 		})
 	}
 	if len(full) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
-			What:   fmt.Sprintf("streams at their limit, which take no messages: %s", strings.Join(full, ", ")),
+			What:   fmt.Sprintf("these streams have reached their size limit, so they reject messages: %s", strings.Join(full, ", ")),
 			Remedy: "raise each stream's limit (nats stream edit STREAM --max-bytes SIZE)",
 		})
 	}

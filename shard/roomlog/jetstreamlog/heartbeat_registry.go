@@ -79,7 +79,7 @@ func (r *registry) writeEntry(ctx context.Context, e roomlog.Entry, expected *re
 	}
 	at, err := r.log.publish(ctx, write{stream: r.streamName, msgs: []*nats.Msg{m}, failpoint: "roomlog.beat.inWrite", findOutcome: findOutcome})
 	if err != nil {
-		return 0, fmt.Errorf("roll: %w", err)
+		return 0, fmt.Errorf("heartbeat registry: %w", err)
 	}
 	r.ownEntries.Store(e.Boot, registryEntry{e, at})
 	return at, nil

@@ -34,7 +34,7 @@ type leaderCheck struct {
 
 func newLeaderCheck() *leaderCheck { return &leaderCheck{request: ctxsync.NewShared[struct{}]()} }
 
-var errNoMajority = errors.New("its leader hears from no majority")
+var errNoMajority = errors.New("too few replicas respond")
 
 // checkLeader returns an error unless the leader of a record stream hears from a majority of its replicas.
 func (l *Log) checkLeader(ctx context.Context, stream string) error {

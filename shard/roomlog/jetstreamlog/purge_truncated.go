@@ -46,7 +46,7 @@ func (l *Log) IsFull(partition int) bool {
 func (l *Log) Reclaim(ctx context.Context, partition int, room string, before uint64) error {
 	p, err := l.stateOf(partition)
 	if err == nil {
-		err = roomlog.AllowCuts(ctx, l, room)
+		err = roomlog.CheckCut(room)
 	}
 	if err != nil {
 		return err

@@ -76,7 +76,7 @@ func exerciseLog(t *testing.T, o Options) {
 	}
 	try("release", l.Release(ctx, 3, own.Epoch, roomlog.Release{}))
 	try("strike", l.Deregister(ctx, "1"))
-	try("set the version", l.SetVersion(ctx, roomlog.NewestVersion)) // as "px people on" does
+	try("set the version", l.SetVersion(ctx, roomlog.NewestVersion))
 }
 
 // streamSeqs returns the last sequences of the registry stream and of partition 0's stream.
@@ -199,7 +199,7 @@ func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 	}
 }
 
-// The permissions listed for the first release did not include stream updates, which "px people on" needs.
+// The permissions listed for the first release did not include stream updates, which an upgrade of the storage needs.
 func TestSetVersionReportsMissingUpdatePermission(t *testing.T) {
 	t.Parallel()
 	l := openWithout(t, `"$JS.API.STREAM.UPDATE.*"`)

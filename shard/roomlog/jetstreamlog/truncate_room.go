@@ -57,7 +57,7 @@ func (l *Log) readFirstSeq(ctx context.Context, p *partitionState, room string) 
 func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) error {
 	p, err := l.stateOf(partition)
 	if err == nil {
-		err = roomlog.AllowCuts(ctx, l, room)
+		err = roomlog.CheckCut(room)
 	}
 	if err != nil {
 		return err

@@ -73,8 +73,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	return l.writeResult()
 }
 
-// Cut removes the oldest records of a room. Unlike the other logs, it does not call roomlog.AllowCuts, because all
-// nodes that share a Store run the same program, which supports truncation.
+// Cut removes the oldest records of a room.
 func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, name string, before uint64) error {
 	if err := l.lock(ctx); err != nil {
 		return err
@@ -91,7 +90,6 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, name string,
 	if first := min(before, r.head()); first > r.lastTruncated+1 {
 		r.records = slices.Clone(r.records[first-r.lastTruncated-1:])
 		r.lastTruncated, p.truncated = first-1, true
-		l.store.version = max(l.store.version, roomlog.VersionCuts)
 	}
 	return nil
 }

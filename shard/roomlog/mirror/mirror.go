@@ -111,9 +111,8 @@ func (m *Mirror) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if version, _ = roomlog.WithoutRetired(version); version >= roomlog.VersionFacts { // No older release will use the target, so it gets the fence that keeps appends fast.
-		version = max(version, roomlog.Version4)
-	}
+	version, _ = roomlog.WithoutRetired(version)
+	version = max(version, roomlog.Version4)
 	if version != m.version {
 		if err := m.to.SetVersion(ctx, version); err != nil {
 			return err

@@ -21,7 +21,7 @@ func ReadAccounts(ctx context.Context, log roomlog.Log, partition int, d *accoun
 
 // applyAccountRecords applies new account records to d. Unlike ReadAccounts, it does not mark the directory as read.
 func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
-	if !d.Enabled() || !d.Loaded() {
+	if !d.Loaded() {
 		version, err := log.Version(ctx)
 		if err != nil {
 			return err
@@ -30,10 +30,6 @@ func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d 
 		if roomlog.WithoutMarkers(version) >= roomlog.Version6 {
 			d.SetDefaultFileLimit(accounts.DefaultFileLimit)
 		}
-		if version < roomlog.VersionFacts {
-			return nil
-		}
-		d.Enable()
 	}
 	if poller, ok := log.(roomlog.Poller); ok && d.Loaded() {
 		newest, err := poller.Newest(ctx, partition, accounts.Room)

@@ -70,8 +70,8 @@ func TestCheckWritableNamesUnwritableFiles(t *testing.T) {
 		"another user's":           {func(dir string) error { return os.Chown(dir+there, 0, -1) }, []string{"003.db: permission denied", "chown"}},
 		"read-only":                {func(dir string) error { return os.Chmod(dir+there, 0o400) }, []string{"003.db: permission denied", "chmod"}},
 		"its write-ahead log":      {func(dir string) error { return os.Chown(dir+there+"-wal", 0, -1) }, []string{"003.db-wal: permission denied"}},
-		"a directory of another's": {func(dir string) error { return os.Chown(dir+"/partitions", 0, -1) }, []string{"cannot be made", "permission denied", "chown"}},
-		"a read-only directory":    {func(dir string) error { return os.Chmod(dir+"/partitions", 0o500) }, []string{"cannot be made", "permission denied"}},
+		"a directory of another's": {func(dir string) error { return os.Chown(dir+"/partitions", 0, -1) }, []string{"cannot create", "permission denied", "chown"}},
+		"a read-only directory":    {func(dir string) error { return os.Chmod(dir+"/partitions", 0o500) }, []string{"cannot create", "permission denied"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := sharedDir(t)
@@ -120,7 +120,7 @@ func TestCheckWritableDetectsReadOnlyMount(t *testing.T) {
 	l := open(t, t.TempDir())
 	dir := l.dir + "/partitions"
 	mountTmpfs(t, dir, unix.MS_RDONLY, "1m")
-	if err := l.CheckWritable(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot be made in "+dir+": read-only file system") {
+	if err := l.CheckWritable(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot create room files in "+dir+": read-only file system") {
 		t.Error(err)
 	}
 }

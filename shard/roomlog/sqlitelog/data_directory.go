@@ -134,7 +134,7 @@ func missingDirFault(dir string) *comms.Fault {
 		return nil
 	}
 	return &comms.Fault{
-		What:   dir + ", which has its rooms, is missing",
+		What:   "the storage directory " + dir + " is missing",
 		Remedy: "restore it from a backup or mount its disk; to start without the old rooms, create it: mkdir -m 700 " + dir,
 	}
 }

@@ -35,9 +35,9 @@ func TestInspectReportsWhetherStoreIsWritable(t *testing.T) {
 		"a quiet room cannot be written to": {true, true, readOnly(quiet), false, "1 of the room files"},
 		"the only talk cannot go on":        {true, true, readOnly(talk), true, "1 of the room files"},
 		"none was used, others can be":      {false, true, readOnly(talk, quiet), false, "2 of the room files"},
-		"none was used, none can be":        {false, true, readOnly(talk, quiet, "/partitions"), true, "room files cannot be made"},
-		"a new cluster that can make none":  {false, false, readOnly("/partitions"), true, "room files cannot be made"},
-		"no directory":                      {true, true, func(dir string) error { return os.RemoveAll(dir + "/partitions") }, true, "partitions, which has its rooms, is missing"},
+		"none was used, none can be":        {false, true, readOnly(talk, quiet, "/partitions"), true, "px cannot create room files"},
+		"a new cluster that can make none":  {false, false, readOnly("/partitions"), true, "px cannot create room files"},
+		"no directory":                      {true, true, func(dir string) error { return os.RemoveAll(dir + "/partitions") }, true, "partitions is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := sharedDir(t)

@@ -52,7 +52,7 @@ func (l *Log) writeEntry(e roomlog.Entry, sameLength bool) error {
 	}
 	if err != nil {
 		l.invalidateProbe()
-		return fmt.Errorf("%w: roll: %w", roomlog.ErrRefused, err)
+		return fmt.Errorf("%w: heartbeat registry: %w", roomlog.ErrRefused, err)
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 // missingEntryError explains why this node's own entry was not found.
 func (l *Log) missingEntryError(boot string) error {
 	if _, err := os.ReadFile(entryPath(l.dir, boot)); errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("roll: %w", err) // the entry exists but cannot be read
+		return fmt.Errorf("heartbeat registry: %w", err) // the entry exists but cannot be read
 	}
 	return roomlog.EntryRemovedError(boot)
 }
@@ -163,7 +163,7 @@ func (l *Log) Entry(_ context.Context, boot string) (roomlog.Entry, bool, error)
 // Deregister removes the node with the given boot ID from the heartbeat registry.
 func (l *Log) Deregister(_ context.Context, boot string) error {
 	if err := os.Remove(entryPath(l.dir, boot)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("roll: %w", err)
+		return fmt.Errorf("heartbeat registry: %w", err)
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (l *Log) Entries(context.Context) ([]roomlog.Entry, error) { return ReadReg
 func ReadRegistry(dir string) ([]roomlog.Entry, error) {
 	files, err := os.ReadDir(filepath.Join(dir, "roll"))
 	if err != nil {
-		return nil, fmt.Errorf("roll: %w", err)
+		return nil, fmt.Errorf("heartbeat registry: %w", err)
 	}
 	var entries []roomlog.Entry
 	for _, f := range files {
@@ -202,7 +202,7 @@ func readEntry(dir, boot string) (e roomlog.Entry, found bool, err error) {
 		return e, false, nil
 	}
 	if err != nil {
-		return e, false, fmt.Errorf("roll: %w", err)
+		return e, false, fmt.Errorf("heartbeat registry: %w", err)
 	}
 	found = json.Unmarshal(b, &e) == nil && e.Boot == boot
 	return e, found, nil

@@ -23,7 +23,7 @@ const (
 
 // Cut removes the oldest records of a room.
 func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) error {
-	if err := roomlog.AllowCuts(ctx, l, room); err != nil {
+	if err := roomlog.CheckCut(room); err != nil {
 		return err
 	}
 	p := l.fileOf(partition)

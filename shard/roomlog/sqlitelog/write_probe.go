@@ -79,7 +79,7 @@ func (l *Log) probe(ctx context.Context, sync string) (fault *comms.Fault, full 
 		return &comms.Fault{What: "the disk of " + dir + " is full, or px's user has no space left on it", Remedy: "free disk space; px then recovers automatically"}, true
 	case errors.As(err, &made):
 		return &comms.Fault{
-			What:   fmt.Sprintf("room files cannot be made in %s: %s", dir, made.Err),
+			What:   fmt.Sprintf("px cannot create room files in %s: %s", dir, made.Err),
 			Remedy: "make the directory writable by the user that runs px (chown -R), or choose another with --data",
 		}, false
 	}

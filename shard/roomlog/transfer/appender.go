@@ -103,11 +103,6 @@ func (a *Appender) take(ctx context.Context, partition int) error {
 
 // mark upgrades the log if necessary, and keeps nodes from starting.
 func (a *Appender) mark(ctx context.Context) error {
-	if a.version >= roomlog.Version4 {
-		if err := roomlog.RequireVersion(ctx, a.log, a.version); err != nil {
-			return err
-		}
-	}
 	a.marked = true
 	return a.setVersion(ctx, a.version+roomlog.Importing)
 }

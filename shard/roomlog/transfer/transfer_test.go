@@ -471,7 +471,7 @@ func TestImportRejectsInvalidInputOrTarget(t *testing.T) {
 		"a database":            {"SQLite format 3\x00\x10\x00\xff\xff\n", "does not begin with text"},
 		"compressed":            {"\x1f\x8b\x08", "is compressed with gzip"},
 		"no header":             {text[strings.Index(text, "\n")+1:], "not a px export"},
-		"a newer version":       {replace(`{"px_export":2`, fmt.Sprint(`{"px_export":`, roomlog.NewestVersion+1)), "newer px"},
+		"a newer version":       {replace(`{"px_export":4`, fmt.Sprint(`{"px_export":`, roomlog.NewestVersion+1)), "newer px"},
 		"other constants":       {replace(fmt.Sprintf(`"partitions":%d,`, partitions), `"partitions":17,`), "17 partitions"},
 		"a path for a log":      {replace(h.Log, "../../x"), "invalid storage ID"},
 		"one word changed":      {replace(`"user":"ada"`, `"user":"eve"`), "damaged"},

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// The release that wrote the export must be able to open the imported log. A non-empty log keeps its version.
+// The version carries settings, such as the access default. A non-empty log keeps its version.
 func TestImportSetsLogVersionFromExport(t *testing.T) {
 	t.Parallel()
 	url := natstest.Start(t, natstest.Config{}).URL()
@@ -36,7 +36,7 @@ func TestImportSetsLogVersionFromExport(t *testing.T) {
 			"SQLite":         {openSQLite(t, t.TempDir()), exported},
 			"JetStream":      {openJetStream(t, url, fmt.Sprint("v", exported)), exported},
 			"an earlier log": {older, exported},
-			"a used log":     {used, roomlog.VersionFacts},
+			"a used log":     {used, roomlog.Version4},
 		} {
 			_, err := Import(t.Context(), c.to, bytes.NewReader(file.Bytes()), options)
 			version, versionErr := c.to.Version(t.Context())

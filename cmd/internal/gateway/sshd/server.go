@@ -145,7 +145,7 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 	parts.Go(func() { keepAlive(ctx, conn) })
 	var sessions sync.WaitGroup
 	var open atomic.Int32
-	from := srv.connLimits.LimitedAddr(nc.RemoteAddr())
+	from := srv.connLimits.CountedAddr(nc.RemoteAddr())
 	defer sessions.Wait()
 	defer hangUp()
 	for {
@@ -194,7 +194,7 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 
 // handshake runs the SSH handshake, including authentication.
 func (srv *Server) handshake(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh.ServerConn, <-chan ssh.NewChannel, <-chan *ssh.Request, error) {
-	defer srv.preLogin.Enter(srv.connLimits.LimitedAddr(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
+	defer srv.preLogin.Enter(srv.connLimits.CountedAddr(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
 	defer context.AfterFunc(ctx, func() { nc.Close() })()
 	nc.SetDeadline(time.Now().Add(loginTimeout))
 	defer nc.SetDeadline(time.Time{})

@@ -49,7 +49,7 @@ func trackConnState(nc net.Conn, state http.ConnState) {
 		c.pending.Leave()
 	}
 	if state != http.StateHijacked && state != http.StateClosed {
-		c.pending = c.server.preLogin.Enter(c.server.connLimits.LimitedAddr(c.RemoteAddr()), func(string) { c.Conn.Close() })
+		c.pending = c.server.preLogin.Enter(c.server.connLimits.CountedAddr(c.RemoteAddr()), func(string) { c.Conn.Close() })
 	}
 }
 

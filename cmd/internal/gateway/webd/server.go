@@ -197,7 +197,7 @@ func serve(ctx context.Context, server *http.Server, listener net.Listener) erro
 
 // admit reserves a session for a page; see web.Options.Admit.
 func (s *Server) admit(browser web.Browser) (release func(), err error) {
-	from := s.connLimits.LimitedAddr(limits.Address(browser.From.String()))
+	from := s.connLimits.CountedAddr(limits.Address(browser.From.String()))
 	if err := s.sessions.Acquire(from); err != nil {
 		s.rejectedSessions.Add(1)
 		return nil, err

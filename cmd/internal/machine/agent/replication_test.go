@@ -15,7 +15,7 @@ func fiveStores() (roster machine.Roster, reports map[string]peerReport) {
 	for _, name := range strings.Fields("a b c d e") {
 		roster = roster.With(machine.Member{Name: name, RaftID: strings.ToUpper(name)})
 		reports[name] = peerReport{
-			integrity: machine.Integrity{State: machine.StateUp}, replication: roster.Replication, maxReplicas: 5, diskRoom: 100,
+			integrity: machine.Integrity{State: machine.StateUp}, replication: roster.Replication, diskRoom: 100,
 		}
 	}
 	return roster, reports
@@ -27,7 +27,6 @@ func TestObstaclesToChangingTheReplicas(t *testing.T) {
 		"<nil>":           func(*machine.Member, *peerReport) {},
 		"only 4 machines": func(m *machine.Member, _ *peerReport) { m.Stage = machine.Leaving },
 		"f is down":       func(m *machine.Member, _ *peerReport) { m.Name = "f" },
-		"older release":   func(_ *machine.Member, r *peerReport) { r.maxReplicas = 0 },
 		"e is too full":   func(_ *machine.Member, r *peerReport) { r.diskRoom = 99 },
 		"e is damaged":    func(_ *machine.Member, r *peerReport) { r.integrity.State = machine.StateDamaged },
 		"diverged":        func(_ *machine.Member, r *peerReport) { r.integrity.Diverged = []string{"files"} },
@@ -54,7 +53,7 @@ func TestStreamsChangeOnlyOnceTheMachinesHaveSavedTheChoice(t *testing.T) {
 		for _, name := range strings.Fields(test.down) {
 			delete(reports, name)
 		}
-		reports[test.unaware] = peerReport{maxReplicas: 5}
+		reports[test.unaware] = peerReport{}
 		if got := isAgreed(roster, reports); got != test.want {
 			t.Errorf("%+v: got %t", test, got)
 		}

@@ -63,9 +63,6 @@ func TestConflictingSettingsRejectAJoin(t *testing.T) {
 			t.Errorf("%s: the data directory was created", want)
 		}
 	}
-	if err := first.checkSettings(machine.JoinRequest{}); err != nil {
-		t.Errorf("a machine of an earlier release got %v", err)
-	}
 }
 
 func TestSettingsNeverFallBackSilently(t *testing.T) {

@@ -83,7 +83,6 @@ func MarkForked(dir, stream string) error {
 		return err
 	}
 	list := strings.Join(append(streams, stream), "\n") + "\n"
-	// To earlier releases, the checksum is the name of a stream that does not exist.
 	return machine.WriteFile(filepath.Join(dir, subdirectory), forkedFile, string(checksum.AddToText([]byte(list))))
 }
 

@@ -90,7 +90,7 @@ func (f fileSizes) largerThan(other fileSizes) string {
 type inventory struct {
 	Stopped bool                 `json:"stopped,omitempty"` // it was taken after the server had stopped in order
 	Streams map[string]fileSizes `json:"streams"`
-	// Files is the result of listStoreFiles after an orderly stop. Releases up to 0.9.0 remove it when they start.
+	// Files is the result of listStoreFiles after an orderly stop.
 	Files fileSizes `json:"files,omitempty"`
 }
 

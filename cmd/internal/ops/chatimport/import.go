@@ -104,13 +104,11 @@ func (i *Import) Write(ctx context.Context, log roomlog.Log) (_ *Summary, err er
 	if len(before.Questions) > 0 {
 		return nil, errors.New("the plan has open questions")
 	}
-	version := roomlog.VersionFacts
+	version := roomlog.Version4
 	if len(before.External) > 0 {
 		version = roomlog.Version7
 	} else if i.makesPrivate {
 		version = roomlog.Version5
-	} else if before.Files > 0 {
-		version = roomlog.Version4
 	}
 	out, err := transfer.NewAppender(ctx, log, membership.Partitions, version)
 	if err != nil {

@@ -289,7 +289,7 @@ func TestGuestsNeverBecomeFullMembersSilently(t *testing.T) {
 		plan, summary     string
 		external, blocked bool
 	}{
-		{private, "prevent a rollback to px 0.7.0", true, false},
+		{private, "guests who get external accounts", true, false},
 		{private + "user:U2,gina,block\n", "1 are blocked", false, true},
 		{private + "user:U1,bob,import\nuser:U2,bob,merge\n", "px user demote bob", false, false},
 		{keepPublic, "the guest gina is blocked", false, true},

@@ -66,9 +66,6 @@ func readCluster(ctx context.Context, log roomlog.Log) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	if version%roomlog.Importing < roomlog.VersionFacts {
-		return nil, errors.New("the storage still uses the format of px's first release: run px user enable-accounts first")
-	}
 	partition := membership.Partition(accounts.Room)
 	if err := query.ReadAccounts(ctx, log, partition, c.accounts); err != nil {
 		return nil, err

@@ -198,7 +198,6 @@ func (s *Summary) Lines() (lines []string) {
 	add("new accounts: %d, of which %d are blocked", s.Accounts, s.BlockedAccounts)
 	if len(s.External) > 0 {
 		add("guests who get external accounts, without access to public rooms: %s", strings.Join(s.External, ", "))
-		add("external accounts prevent a rollback to px 0.7.0; to avoid that, set the guests' action to block")
 	}
 	if len(s.Merged) > 0 {
 		add("merged into the accounts: %s", strings.Join(s.Merged, ", "))

@@ -40,8 +40,8 @@ var mutations = []mutation{
 		name: "dedup off",
 		edits: []edit{{
 			"shard/room/submit_message.go",
-			"rec, status, known := r.findFirstCopy(rec)",
-			"rec, status, known := r.findFirstCopy(rec)\nstatus = dedupUnknown",
+			"status, known := r.dedup.lookup(&rec)",
+			"status, known := r.dedup.lookup(&rec)\nstatus = dedupUnknown",
 		}},
 		nemeses: "kill-after",
 	},

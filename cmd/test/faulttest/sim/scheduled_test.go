@@ -388,18 +388,6 @@ func TestScheduledMessagesAndTheClock(t *testing.T) {
 	})
 }
 
-func TestScheduledMessageWaitsForAnOlderShard(t *testing.T) {
-	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
-		w.cluster.lacksSteps.Store(true)
-		bob.schedule("1s: during an upgrade")
-		w.pass(10 * time.Second)
-		w.expectStored("tea", "during an upgrade", 0)
-		w.cluster.lacksSteps.Store(false)
-		w.await("the end of sending", func() bool { return bob.st.Personal.Scheduled() == nil })
-		w.expectStored("tea", "during an upgrade", 1)
-	})
-}
-
 func TestScheduledMessagesAreLimited(t *testing.T) {
 	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		entry := bob.schedule("1d: first")

@@ -179,7 +179,7 @@ func StartClusterAt(t testing.TB, host string, n int) []*Server {
 	return servers
 }
 
-// URLs returns the servers' addresses in the format of the --log flag.
+// URLs returns the servers' addresses in the format of the --store flag.
 func URLs(servers []*Server) string {
 	hosts := make([]string, len(servers))
 	for i, s := range servers {
