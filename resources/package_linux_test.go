@@ -14,14 +14,11 @@ import (
 // dpkg and rpm pass. scripts/upgrade tests the real packages under systemd.
 func TestAnonymousReadingIsOffInNewInstallationsOnly(t *testing.T) {
 	for name, c := range map[string]struct {
-		args             string
-		hasConfig        bool
-		off, keepsAccess bool
+		args           string
+		hasConfig, off bool
 	}{
 		"dpkg, new":                {args: "install", off: true},
 		"rpm, new":                 {args: "1", off: true},
-		"dpkg, replaces px":        {args: "install", hasConfig: true, keepsAccess: true},
-		"rpm, replaces px":         {args: "1", hasConfig: true, keepsAccess: true},
 		"dpkg, upgrade":            {args: "upgrade 0.1 0.2", hasConfig: true},
 		"rpm, upgrade":             {args: "2", hasConfig: true},
 		"dpkg, removed and put in": {args: "install 0.1 0.2", hasConfig: true},
@@ -46,9 +43,6 @@ func TestAnonymousReadingIsOffInNewInstallationsOnly(t *testing.T) {
 			config, err := os.ReadFile(filepath.Join(root, "etc/px.conf"))
 			if n := strings.Count(string(config), "\nPX_ANONYMOUS_READ=off\n"); err != nil || n > 1 || (n == 1) != c.off {
 				t.Errorf("px.conf has the setting %d times (%v), want it: %v", n, err, c.off)
-			}
-			if _, err := os.Stat(filepath.Join(root, "etc/systemd/system/px-.service.d/earlier-package.conf")); (err == nil) != c.keepsAccess {
-				t.Errorf("drop-in: %v, want it: %v", err, c.keepsAccess)
 			}
 		})
 	}

@@ -67,7 +67,11 @@ from_earlier_release() {
 	browser hello gus "$(sudo px invite)"
 	save_backup
 	before=$(cat /etc/px.conf /var/lib/px/secret /var/lib/px/acme/*/*)
+	! dpkg -i /packages/*.deb 2>/tmp/notices || fail "the package upgrades a release that is too old while it runs"
+	grep 'runs px 0.10.0 or earlier' /tmp/notices
+	systemctl stop px-web px-router 'px-shard@*'
 	dpkg -i /packages/*.deb
+	systemctl start px-shard@s1 px-shard@s2 px-router px-web
 	sudo px setup
 	[ "$(cat /etc/px.conf /var/lib/px/secret /var/lib/px/acme/*/*)" = "$before" ] || fail "settings or keys have changed"
 	units_are px-router px-shard@s1 px-shard@s2 px-web

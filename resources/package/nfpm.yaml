@@ -1,13 +1,7 @@
 # The .deb and the .rpm, made by nfpm in a folder with px, the licences, man, completion, monitoring, docs and package.
 #
-# Distributions have an unrelated package px (version 3), which also installs /usr/bin/px. Our earlier package had that
-# name too (version 0), and its removal script stops and disables all units.
-#
-# The .deb therefore does not conflict with our earlier package, but takes over every one of its files. dpkg then drops
-# that package without running the script. Keep all of its paths, including /usr/share/doc/px/copyright and the manual
-# pages in scripts/package. Keep px.conf unchanged, or dpkg prompts wherever that file was edited.
-#
-# rpm always runs the script, so "installing" and "replaced" restore the units.
+# Distributions have an unrelated package px, which also installs /usr/bin/px. Keep px.conf unchanged, or dpkg prompts
+# wherever that file was edited.
 name: positivity-exchange
 arch: ${ARCH}
 platform: linux
@@ -21,20 +15,16 @@ description: |
   Users connect with a terminal, SSH or a browser. Nothing runs until you run px setup, or enable the units yourself.
 overrides:
   deb:
-    conflicts: [px (>= 1)]
-    replaces: [px (<< 1)]
+    conflicts: [px]
     depends: [passwd, procps] # useradd; /bin/kill in ExecReload
     recommends: [ca-certificates]
     suggests: [systemd] # the client does not need it
   rpm:
-    conflicts: [px >= 1]
-    replaces: [px < 1]
+    conflicts: [px]
     depends: [/bin/sh, /usr/bin/getent, coreutils, sed, shadow-utils, util-linux]
     recommends: [ca-certificates]
     suggests: [systemd]
 rpm:
-  scripts:
-    posttrans: package/replaced
   buildhost: localhost
   summary: self-hosted chat server and terminal client
 umask: 0o022
@@ -58,6 +48,5 @@ contents:
   - {src: completion/_px, dst: /usr/share/zsh/vendor-completions/_px, packager: deb}
   - {src: completion/_px, dst: /usr/share/zsh/site-functions/_px, packager: rpm}
   - {src: copyright, dst: /usr/share/doc/positivity-exchange/copyright, packager: deb}
-  - {src: ../positivity-exchange/copyright, dst: /usr/share/doc/px/copyright, type: symlink, packager: deb}
   - {src: LICENSE, dst: /usr/share/licenses/positivity-exchange/LICENSE, type: license, packager: rpm}
   - {src: THIRD-PARTY-LICENSES, dst: /usr/share/licenses/positivity-exchange/THIRD-PARTY-LICENSES, type: license, packager: rpm}
