@@ -23,8 +23,9 @@ import (
 
 func exportCommand() *cli.Command {
 	return &cli.Command{
-		Name: "export", Usage: "back up all rooms to a JSON Lines file", UsageText: "px export [OPTIONS] FILE\nexample: px export --files files rooms.jsonl",
-		Description: "FILE may be \"-\" for standard output. The cluster may be running or stopped.\n" +
+		Name: "export", Usage: "back up all rooms to a JSON Lines file", UsageText: "px export [OPTIONS] FILE\nexample: px export rooms.jsonl",
+		Description: "px export copies the uploaded files to the directory \"files\" beside FILE. FILE may be \"-\" for standard output; " +
+			"add --files then. The cluster may be running or stopped.\n" +
 			"To resume an interrupted export, run the same command again. An export to standard output cannot be resumed.\n\n" +
 			"If a cluster of several machines is stopped or has lost its majority, stop px on one machine and run px export there. " +
 			"That export may lack the newest messages. With more machines than replicas, add the others' data with --survivor.\n\n" +
@@ -32,7 +33,8 @@ func exportCommand() *cli.Command {
 		Flags: append(storageAccessFlags(), &cli.IntSliceFlag{
 			Name: "skip-partition", Usage: "do not export the rooms in partition `N`; may be repeated. Use this flag if the partition's SQLite file is damaged",
 		}, &cli.StringFlag{
-			Name: "files", Usage: "also copy the files that users have uploaded to the directory `DIR`. Intact files that are already in DIR are not copied again",
+			Name: "files", Usage: "copy the files that users have uploaded to the directory `DIR`, unless it has them intact. " +
+				"With off, the export omits them, and does not count as a backup (default: \"files\" beside FILE)",
 		}, survivorFlag("")),
 		Action: func(c *cli.Context) error {
 			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {
@@ -57,6 +59,7 @@ func survivorFlag(condition string) cli.Flag {
 }
 
 func export(c *cli.Context) error {
+	files := filesDirOf(c)
 	open := func(cfg app.Config) (roomlog.Log, error) {
 		tempDir := filepath.Dir(c.Args().First())            // The disk of the export is likelier to have space than /tmp.
 		if c.Args().First() == "-" || service.IsSwitched() { // The data's owner may have no access to that directory.
@@ -87,13 +90,13 @@ func export(c *cli.Context) error {
 		} else if err != nil {
 			return sum, err
 		}
-		filesErr := exportFiles(ctx, c, log)
+		hasFiles, filesErr := exportFiles(ctx, c, log, files)
 		if err == nil && filesErr != nil && ctx.Err() == nil { // The rooms are saved, although the command fails.
 			fmt.Fprintln(os.Stderr, "exported", sum)
 		}
 		err = errors.Join(err, filesErr)
 		_, isStopped := log.(*agent.StoppedReplicas)
-		if err == nil && !isStopped && exists(c.String("data")) {
+		if err == nil && hasFiles && !isStopped && exists(c.String("data")) {
 			if err := app.RecordBackup(c.String("data")); err != nil {
 				opts.Note("warning: cannot record the time of this backup for px status: %v", err)
 			}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -21,31 +22,47 @@ import (
 	"positivity-exchange/shard/roomlog/transfer"
 )
 
-// exportFiles copies the uploaded files to the directory of --files. It runs after the export of the records, so every
-// exported message has its file, unless it has been deleted meanwhile.
-func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log) error {
-	dir := c.String("files")
-	if dir == "" {
-		keys, err := roomlog.Files(log).List(ctx, "")
-		if len(keys) > 0 {
-			fmt.Fprintf(os.Stderr, "px: warning: the export omits %s; add --files DIR to include them\n", countFiles(len(keys)))
-		}
-		if errors.Is(err, filestore.ErrListing) {
-			printNote("warning: the export omits the uploaded files; add --files DIR to include them")
-			return nil
-		}
-		return err
+// filesDirOf returns the directory for the uploaded files of the export that a command writes or reads, or "" for none.
+func filesDirOf(c *cli.Context) string {
+	export := c.Args().First()
+	switch {
+	case c.String("files") != "":
+		return optionalPath(c, "files")
+	case export == "", export == "-":
+		return ""
+	case backupdir.IsSameFile(filepath.Dir(export), c.String("data")): // The files there are the cluster's own, and no copies.
+		return ""
 	}
-	if err := service.AsCaller(dir, func() error { return os.MkdirAll(dir, 0o700) }); err != nil {
-		return err
+	return backupdir.FilesBeside(export)
+}
+
+// exportFiles copies the uploaded files to dir, and reports whether the export has them all. It runs after the export of
+// the records, so every exported message has its file, unless it has been deleted meanwhile.
+func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log, dir string) (hasFiles bool, err error) {
+	if dir == "" {
+		const omitted = "warning: the export omits %s, and does not count as a backup; add --files DIR to include them"
+		keys, err := roomlog.Files(log).List(ctx, "")
+		if errors.Is(err, filestore.ErrListing) {
+			printNote(omitted, "the uploaded files")
+			return false, nil
+		}
+		if len(keys) > 0 {
+			printNote(omitted, countFiles(len(keys)))
+		}
+		return len(keys) == 0, err
 	}
 	opts := transfer.Options{Partitions: membership.Partitions, Skip: c.IntSlice("skip-partition")}
 	opts.CheckSpace = func(bytes int64) error { return backupdir.CheckSpace(dir, bytes) }
-	report, err := transfer.ExportFiles(ctx, log, backupdir.NewFiles(dir), opts)
-	if err != nil {
-		return fmt.Errorf("the rooms were exported, but some uploaded files could not be copied: %w", err)
+	var report transfer.FileReport
+	err = service.AsCaller(dir, func() error { return os.MkdirAll(dir, 0o700) })
+	if err == nil {
+		report, err = transfer.ExportFiles(ctx, log, backupdir.NewFiles(dir), opts)
 	}
-	return reportExportedFiles(report, dir)
+	if err != nil {
+		return false, fmt.Errorf("the rooms were exported, but some uploaded files could not be copied: %w", err)
+	}
+	err = reportExportedFiles(report, dir)
+	return err == nil, err
 }
 
 // reportExportedFiles prints the result of copying the uploaded files to dir, and returns an error if some are missing.
@@ -104,12 +121,12 @@ func printFileReport(report transfer.FileReport) {
 
 // checkFilesDir returns an error if --files does not name a directory, so that a typo is reported before a long import.
 func checkFilesDir(c *cli.Context) error {
-	if c.String("files") == "" {
+	if optionalPath(c, "files") == "" {
 		return nil
 	}
 	info, err := os.Stat(c.String("files"))
 	if err == nil && !info.IsDir() {
-		return cmdline.Usagef("--files %q: use the directory that px export --files wrote", c.String("files"))
+		return cmdline.Usagef("--files %q: use the directory to which px export has copied the uploaded files", c.String("files"))
 	}
 	return err
 }
@@ -152,8 +169,10 @@ func importFiles(c *cli.Context, dir string, stage importStage) error {
 			printNote("warning: cannot search the bucket's other folders for the missing files: %v", err)
 		}
 	}
-	if err == nil {
+	if err == nil && (report.Files > 0 || stage == filesOnly) {
 		fmt.Fprintf(os.Stderr, "imported %s (%s)\n", countFiles(report.Files), comms.FormatSize(report.Bytes))
+	}
+	if err == nil {
 		printFileReport(report)
 	}
 	if err == nil && len(report.Unchecked) > 0 {

@@ -17,8 +17,8 @@ import (
 func importCommand() *cli.Command {
 	return &cli.Command{
 		Name: "import", Usage: "restore a backup, or import the history of another chat",
-		UsageText: "px import [OPTIONS] [--files DIR] FILE\npx import [OPTIONS] --keep-partial\npx import [OPTIONS] --files DIR\n" +
-			"px import [OPTIONS] --from CHAT --plan FILE EXPORT\nexample: px import --files files rooms.jsonl\n" +
+		UsageText: "px import [OPTIONS] FILE\npx import [OPTIONS] --keep-partial\npx import [OPTIONS] --files DIR\n" +
+			"px import [OPTIONS] --from CHAT --plan FILE EXPORT\nexample: px import rooms.jsonl\n" +
 			"example: px import --from slack --plan plan.tsv --dry-run export.zip",
 		Description: "FILE is the output of px export, or \"-\" for standard input. The target cluster must be new and empty. Stop all its shards first. After writing the data, px import reads it back " +
 			"to verify it. To resume an interrupted import, run the same command again. The cluster cannot start until the import is complete. " +
@@ -32,7 +32,8 @@ func importCommand() *cli.Command {
 		Flags: append(slices.Concat(transferFlags(), restoreFlags(), historyFlags()), &cli.BoolFlag{
 			Name: "keep-partial", Usage: "abandon an interrupted import, and keep the rooms that it has imported so far",
 		}, &cli.StringFlag{
-			Name: "files", Usage: "restore the uploaded files from `DIR`, a directory written by px export --files. If you omit the argument FILE, px restores only the uploaded files",
+			Name: "files", Usage: "restore the uploaded files from `DIR`, a directory written by px export; off omits them. " +
+				"If you omit the argument FILE, px restores only the uploaded files (default: \"files\" beside FILE)",
 		}),
 		Action: func(c *cli.Context) error {
 			if err := checkHistoryFlags(c); err != nil {
@@ -47,7 +48,7 @@ func importCommand() *cli.Command {
 			if c.Bool("keep-partial") {
 				return keepPartialImport(c)
 			}
-			if c.String("files") != "" && !c.Args().Present() {
+			if optionalPath(c, "files") != "" && !c.Args().Present() {
 				return importFiles(c, c.String("files"), filesOnly)
 			}
 			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {

@@ -42,7 +42,11 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 	if err != nil {
 		return err
 	}
-	return importFrom(c, importSource{former, c.String("files")}, done, open, load)
+	files := filesDirOf(c)
+	if !exists(files) { // The import warns if its messages have files.
+		files = ""
+	}
+	return importFrom(c, importSource{former, files}, done, open, load)
 }
 
 // importFrom imports the rooms with load. If the secret of the exported cluster is known, it then moves the imported

@@ -1,4 +1,5 @@
 # A private server on port 443. See "Docker and Podman" in containers.md.
+# Before the first start, run: docker volume create px_backup
 services:
   px:
     image: px
@@ -20,4 +21,6 @@ services:
     stop_grace_period: 1m
 volumes:
   data:
-  backup:
+  backup: # docker compose down -v deletes no external volume
+    external: true
+    name: px_backup

@@ -172,3 +172,61 @@ func TestCommandAfterBackupDecidesTheFault(t *testing.T) {
 	s.backup = s.data
 	s.run(exitFailed, "is the data directory")
 }
+
+func TestOnlyAnExportWithItsFilesIsABackup(t *testing.T) {
+	t.Parallel()
+	s := startBackupSite(t, t.TempDir())
+	file, export := s.upload(10), filepath.Join(s.backup, "rooms.jsonl")
+	for _, c := range []struct {
+		args     []string
+		isBackup bool
+	}{
+		{[]string{"-"}, false},
+		{[]string{"--files", "off", export + ".first"}, false},
+		{[]string{filepath.Join(s.data, "rooms.jsonl")}, false},
+		{[]string{export}, true},
+	} {
+		_, errs := mustPx(t, 0, append([]string{"export", "--data", s.data}, c.args...)...)
+		_, err := os.Stat(filepath.Join(s.data, "backup-done"))
+		if (err == nil) != c.isBackup || strings.Contains(errs, "does not count") == c.isBackup {
+			t.Errorf("px export %q printed %q, and backup-done has the error %v; want a backup: %t", c.args, errs, err, c.isBackup)
+		}
+		s.expect(file, c.isBackup)
+	}
+	restored := t.TempDir()
+	mustPx(t, 0, "import", "--data", restored, export)
+	if n := storedFiles(t, restored, "go"); n != 1 {
+		t.Errorf("the restore has %d files, want 1", n)
+	}
+}
+
+func TestFirstExportOfADayStaysForAWeek(t *testing.T) {
+	t.Parallel()
+	s := startBackupSite(t, t.TempDir())
+	today := "rooms-" + time.Now().Format("Mon")
+	first, newest := today+"-first.jsonl", today+".jsonl"
+	s.write(first, 10, daysAgo(7))
+	s.write(newest, 10, daysAgo(7))
+	var file string
+	for i, text := range []string{"morning", "noon", "evening"} {
+		postAll(t, s.ada, "go", text)
+		file = s.upload(10 + i)
+		s.run(0, "exported")
+	}
+	if today != "rooms-"+time.Now().Format("Mon") {
+		t.Skip("midnight has passed")
+	}
+	if got := s.find("rooms-*.jsonl"); len(got) != 2 {
+		t.Errorf("px keeps %q, want two exports", got)
+	}
+	kept := s.firstBackup()
+	if !strings.Contains(kept[first], "morning") || strings.Contains(kept[first], "noon") {
+		t.Errorf("%s is not the first export: %s", first, kept[first])
+	}
+	s.expect(first+".secret", true)
+	s.expectRestore(s.backup, file)
+
+	s.write("rooms-Old-first.jsonl", 10, daysAgo(8))
+	s.run(0, "exported")
+	s.expect("rooms-Old-first.jsonl", false)
+}

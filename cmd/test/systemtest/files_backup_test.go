@@ -78,7 +78,7 @@ func TestLongBackupAndRestoreVerifyAndRepairFiles(t *testing.T) {
 	wantIntact(data)
 
 	restored := t.TempDir()
-	run(0, "the import omits 4 uploaded files", "import", "--data", restored, rooms)
+	run(0, "the import omits 4 uploaded files", "import", "--data", restored, "--files", "off", rooms)
 	damage(backup)
 	run(exitFailed, "no intact copy of 4", "import", "--data", restored, "--files", files)
 	if n := storedFiles(t, restored, "go"); n != 0 {

@@ -148,7 +148,7 @@ func TestLongLostFolderIsReportedAndReconnected(t *testing.T) {
 	_, err = c.share(2000)
 	c.check(err)
 	rooms, restored := filepath.Join(t.TempDir(), "rooms.jsonl"), t.TempDir()
-	c.run(0, "the export omits 2", "export", rooms)
+	c.run(0, "the export omits 2", "export", "--files", "off", rooms)
 	folder := c.moveToS3()
 	c.run(0, "the import omits 2", "import", "--data", restored, rooms)
 	c.run(0, "left that folder unchanged", "files", "reconnect", "--data", restored)

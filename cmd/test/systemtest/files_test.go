@@ -110,8 +110,8 @@ func TestLongFilesSurviveBackupAndMoveToJetStream(t *testing.T) {
 	}
 
 	export := filepath.Join(backup, "rooms.jsonl")
-	if _, errs := mustPx(t, 0, "export", "--data", dir, export+".first"); !strings.Contains(errs, "omits 2 uploaded files") {
-		t.Errorf("an export without --files printed %s", errs)
+	if _, errs := mustPx(t, 0, "export", "--data", dir, "--files", "off", export+".first"); !strings.Contains(errs, "omits 2 uploaded files") {
+		t.Errorf("an export with --files off printed %s", errs)
 	}
 	mustPx(t, 0, "export", "--data", dir, "--files", filepath.Join(backup, "files"), export+".second")
 	mustPx(t, 0, "delete", "--router", router, "--user", "ada", "--key", keyPath, "go", "2")

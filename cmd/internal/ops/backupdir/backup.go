@@ -1,6 +1,7 @@
 // Package backupdir implements px backup, which keeps a week of backups in a directory:
 //
-//	rooms-Mon.jsonl        each weekday's export; its uploaded files may be missing
+//	rooms-Mon.jsonl        each weekday's newest export; its uploaded files may be missing
+//	rooms-Mon-first.jsonl  the first export of a day that had several
 //	*-unrestored.jsonl     a replaced export that has more than the one from which the cluster was restored
 //	incomplete.jsonl       the latest export of damaged storage, which replaces no other export
 //	EXPORT.secret          the cluster secret at the time of that export
@@ -49,7 +50,7 @@ type Options struct {
 // Run makes a backup, and records its result in the data directory. A process that root has started must already act
 // as the owner of that directory.
 func Run(ctx context.Context, opts Options) error {
-	if isSameFile(opts.Dir, opts.Data) { // The backup would delete the cluster's own files as spare copies.
+	if IsSameFile(opts.Dir, opts.Data) { // The backup would delete the cluster's own files as spare copies.
 		return fmt.Errorf("%s is the data directory: use another directory for the backups", opts.Dir)
 	}
 	lock, err := lockDir(opts.Dir)
@@ -92,7 +93,8 @@ func CheckNotOutdated(data, dir string) error {
 // outlasts a restore, which creates another cluster.
 func replicatedMark(state *machine.State) string { return "replicated-" + state.Roster.ID }
 
-func isSameFile(path, other string) bool {
+// IsSameFile reports whether two paths lead to one file or directory.
+func IsSameFile(path, other string) bool {
 	a, errA := os.Stat(path)
 	b, errB := os.Stat(other)
 	return errA == nil && errB == nil && os.SameFile(a, b)

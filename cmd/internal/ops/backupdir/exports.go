@@ -18,10 +18,11 @@ import (
 
 const (
 	newExport        = "new"             // until it is saved
-	replacedExport   = "rooms-old.jsonl" // last week's export, while it is being replaced
+	replacedExport   = "rooms-old.jsonl" // an export, while it is being replaced
 	weekdayExports   = "rooms-*.jsonl"   // a pattern, which also matches replacedExport
 	incompleteExport = "incomplete.jsonl"
 	unrestoredSuffix = "-unrestored.jsonl" // see isUnrestored
+	firstSuffix      = "-first.jsonl"      // see asideName
 	secretSuffix     = ".secret"
 )
 
@@ -51,7 +52,7 @@ func (b *backup) saveRooms(ctx context.Context) error {
 	if isIncomplete {
 		return fmt.Errorf("the backup is incomplete: it was saved as %s, and the complete backups were kept", b.path(name))
 	}
-	for _, old := range b.exports(incompleteExport, "rooms-*"+unrestoredSuffix) {
+	for _, old := range b.exports(incompleteExport, "rooms-*"+unrestoredSuffix, "rooms-???"+firstSuffix) {
 		if time.Since(old.ModTime()) > week {
 			err = errors.Join(err, b.removeExport(old.Name()))
 		}
@@ -91,12 +92,7 @@ func (b *backup) install(ctx context.Context, name, secret string) error {
 	}
 	isComplete := name != incompleteExport
 	if isComplete && exists(b.path(name)) {
-		aside := replacedExport
-		if b.isUnrestored(ctx, name) {
-			aside = strings.TrimSuffix(name, ".jsonl") + time.Now().Format("-150405") + unrestoredSuffix
-			b.note("%s has records that were not restored, so px keeps it as %s until it is a week old", name, aside)
-		}
-		if err := b.setAside(name, aside); err != nil {
+		if err := b.setAside(name, b.asideName(ctx, name)); err != nil {
 			return err
 		}
 	}
@@ -112,6 +108,28 @@ func (b *backup) install(ctx context.Context, name, secret string) error {
 		return err
 	}
 	return b.removeExport(replacedExport)
+}
+
+// asideName returns the name for an export whose own name a new one needs. The first export of a day stays, because an
+// operator often makes another backup just after the mistake that requires a restore.
+func (b *backup) asideName(ctx context.Context, name string) (aside string) {
+	day := strings.TrimSuffix(name, ".jsonl")
+	switch {
+	case b.isUnrestored(ctx, name):
+		aside = day + time.Now().Format("-150405") + unrestoredSuffix
+		b.note("%s has records that were not restored, so px keeps it as %s until it is a week old", name, aside)
+	case b.isFromToday(name) && !b.isFromToday(day+firstSuffix):
+		aside = day + firstSuffix
+		b.note("px keeps today's first export as %s until it is a week old", aside)
+	default:
+		aside = replacedExport
+	}
+	return aside
+}
+
+func (b *backup) isFromToday(name string) bool {
+	info, err := os.Stat(b.path(name))
+	return err == nil && info.ModTime().Format(time.DateOnly) == time.Now().Format(time.DateOnly)
 }
 
 // isUnrestored reports whether an export precedes a restore, and may have records that the restored one lacked.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
@@ -21,7 +22,10 @@ const verifyInterval = 30 * 24 * time.Hour
 // updated them, programs such as restic would read all files every night.
 const unusedFiles = "unused-files.json"
 
-func (b *backup) files() Files { return NewFiles(b.path("files")) }
+// FilesBeside returns the directory in which the uploaded files of an export are by default.
+func FilesBeside(export string) string { return filepath.Join(filepath.Dir(export), "files") }
+
+func (b *backup) files() Files { return NewFiles(FilesBeside(b.path(newExport))) }
 
 // saveFiles copies the uploaded files that fit. Only after a complete export may it delete anything.
 func (b *backup) saveFiles(ctx context.Context, mayDelete bool) error {

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/ops/backupdir"
 	"positivity-exchange/membership"
 )
 
@@ -52,8 +53,8 @@ func readBackup(path string) (b backup, err error) {
 		return b, err
 	}
 	b.secret = secret.String()
-	if exists(b.file("files")) {
-		b.filesDir = b.file("files")
+	if files := backupdir.FilesBeside(b.path); exists(files) {
+		b.filesDir = files
 	}
 	b.machine, _ = machine.Load(b.file("")) // The plan warns if the file is needed.
 	if b.config, err = cmdline.ReadEnvFile(b.file(filepath.Base(ConfigFile))); errors.Is(err, fs.ErrNotExist) {
