@@ -156,9 +156,9 @@ func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.Ro
 	e := &expiryScan{oldestSeq: oldest[0].Seq, cutoffMillis: now.Add(-period).UnixMilli(), currentTopic: info.Description}
 	// reclaimExpiredSpace frees old records without storing the room's new first sequence, which is left to this scan.
 	isReclaimed := e.oldestSeq > max(info.First, 1)
-	// A room's newest record is never removed, so at least two are needed. If the oldest is dated in the future, the
-	// records after it decide.
-	mayExpire := len(oldest) > 1 && (e.isOld(&oldest[0]) || oldest[0].Time > now.UnixMilli())
+	// A room's only record stays, unless it is a message. If the oldest is dated in the future, the records after it decide.
+	isRemovable := len(oldest) > 1 || oldest[0].IsMessage()
+	mayExpire := isRemovable && (e.isOld(&oldest[0]) || oldest[0].Time > now.UnixMilli())
 	if !isReclaimed && !mayExpire {
 		return nil, nil
 	}
@@ -184,12 +184,32 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 	p.mu.Unlock()
 	first, err := p.findFirstRetained(ctx, info.Name, e.oldestSeq, head, e.isOld)
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	defer p.endRead(read)
-	if err != nil || first <= max(info.First, 1) || r.retentionPeriod() != period { // If the period has changed, the next scan applies it.
+	isDue := err == nil && r.retentionPeriod() == period // If the period has changed, the next scan applies it.
+	if isDue && first > max(info.First, 1) {
+		err = p.cutRoom(ctx, epoch, r, first, e.topicAuthorNote(first))
+	}
+	p.endRead(read)
+	p.mu.Unlock()
+	if err != nil || !isDue || first < head {
 		return err
 	}
-	return p.cutRoom(ctx, epoch, r, first, e.topicAuthorNote(first))
+	return p.expireNewest(ctx, info.Name, head, e.isOld)
+}
+
+// expireNewest deletes a room's newest record, with its file, if that is an expired message. The log cannot remove that
+// record, from which numbering continues. The record of the deletion then holds the room's position, and has no text.
+func (p *partition) expireNewest(ctx context.Context, name string, head uint64, isOld func(*roomlog.Record) bool) error {
+	message, err := p.readRecord(ctx, name, head)
+	if err != nil || message == nil || !message.IsMessage() || !isOld(message) {
+		return err
+	}
+	isStored, err := p.storeInRoom(ctx, name, func(r *openRoom, outcome chan<- room.Outcome) {
+		r.DeleteNewest(*message, outcome)
+	})
+	if isStored {
+		p.server.deleteFiles([]roomlog.Record{*message})
+	}
+	return err
 }
 
 // cutRoom is removeRecordsBefore for an open room. The caller holds mu, which cutRoom releases while it waits for storage.

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
+	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
 const aDay = 24 * time.Hour
@@ -139,6 +140,37 @@ func TestRetentionRemovesExpiredMessages(t *testing.T) {
 			t.Errorf("got %+v", page)
 		}
 	})
+}
+
+func TestRetentionDeletesTheNewestMessage(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	store, err := sqlitelog.Open(dir, sqlitelog.Options{})
+	if err == nil {
+		err = store.SetVersion(t.Context(), roomlog.VersionCuts)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := serverOn(t, store, withUptime(2*time.Hour), func(s *Server) { s.timing.eraseQuiet = time.Millisecond })
+	addr := server.opts.Listener.Addr().String()
+	operator, bob := loginOperator(t, addr), login(t, addr, "bob")
+	if code := operator.setFact(comms.FactKeeps, "200"); code != "" {
+		t.Fatal(code)
+	}
+	bob.join("go", nil)
+	for _, text := range []string{"secret-000001-x", "secret-000002-x"} { // The second shows that numbering continues.
+		bob.send(comms.SendMessage{Room: "go", ID: comms.NewSessionID(), Content: text})
+		posted, deletion := bob.message(), bob.message()
+		if fact, _ := deletion.Fields.Fact(); fact != comms.DeletionOf(posted.Seq) || deletion.User != comms.NoticeUser {
+			t.Fatalf("after #%d, got %+v; want its deletion by px", posted.Seq, deletion)
+		}
+		await(t, "only the deletion to remain", func() bool {
+			page := operator.history(comms.History{Room: "go", From: 1, Limit: 9})
+			return len(page.Records) == 1 && page.Records[0].Seq == deletion.Seq
+		})
+		awaitErased(t, dir, text)
+	}
 }
 
 // TestRetentionWaitsAfterStartup checks that nothing is removed by a shard that has just started, because its clock

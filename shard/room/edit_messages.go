@@ -155,6 +155,21 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	return replaced, nil
 }
 
+// DeleteNewest is like SetForOwner, but queues the room's own deletion of a message. It stores nothing if any record
+// follows the message by then.
+func (r *Room) DeleteNewest(message roomlog.Record, outcome chan<- Outcome) {
+	deletion, messages := comms.DeletionOf(message.Seq), []roomlog.Record{message}
+	q := r.systemRecord(nil, func() string {
+		if r.sequencer.upcoming() != message.Seq+1 {
+			return ""
+		}
+		fields := deletion.Fields().WithFiles(filesAmong([]uint64{message.Seq}, messages))
+		return comms.JoinContent(describeChange(deletion, messages), fields)
+	})
+	q.change.Replaced = []roomlog.Record{message.WithText("")}
+	r.queueForOwner(q, outcome)
+}
+
 // addedMentions returns the users whom an edit newly mentions. It omits other words that follow an @, because the
 // edit's record remains when the message is deleted.
 func (r *Room) addedMentions(editor *Person, before, after *roomlog.Record) []string {

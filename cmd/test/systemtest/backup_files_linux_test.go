@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
@@ -229,4 +230,17 @@ func TestFirstExportOfADayStaysForAWeek(t *testing.T) {
 	s.write("rooms-Old-first.jsonl", 10, daysAgo(8))
 	s.run(0, "exported")
 	s.expect("rooms-Old-first.jsonl", false)
+}
+
+func TestNewestMessageExpiresWithItsFile(t *testing.T) {
+	t.Parallel()
+	s, ctx := startBackupSite(t, t.TempDir()), testContext(t)
+	s.must(s.ada.Create(ctx, "brief", ""))
+	s.must(s.ada.Join(ctx, "brief", nil))
+	s.must(s.ada.SetFact(ctx, "brief", comms.Fact{Key: comms.FactKeeps, Value: "500"}))
+	shareFile(t, s.ada, "brief", []byte("a password"))
+	await(t, "the file's deletion", func() bool { return storedFiles(t, s.data, "brief") == 0 })
+	if export, _ := mustPx(t, 0, "export", "--data", s.data, "-"); strings.Contains(export, "a.bin") {
+		t.Errorf("the export has the expired message: %s", export)
+	}
 }

@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
-// expireAllButLast creates a published room, sends messages, and waits until retention has removed all but the last.
-// It returns the positions of the first and last messages.
+// expireAllButLast creates a published room, sends messages, and waits until retention has removed them. The room
+// then has two changes of its retention, and a new message. It returns the positions of the first and last messages.
 func expireAllButLast(t *testing.T, owner *client.Session, room string) (first, last comms.Position) {
 	t.Helper()
 	drainEvents(owner)
@@ -35,17 +35,20 @@ func expireAllButLast(t *testing.T, owner *client.Session, room string) (first, 
 	for i := range 20 {
 		say(strconv.Itoa(i))
 	}
-	for _, fact := range []comms.Fact{{Key: comms.FactPage, Value: comms.PageQuiet}, {Key: comms.FactKeeps, Value: "2000"}} {
-		if err := owner.SetFact(testContext(t), room, fact); err != nil {
+	set := func(key, value string) {
+		t.Helper()
+		if err := owner.SetFact(testContext(t), room, comms.Fact{Key: key, Value: value}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	last = say("last")
-	await(t, "the others are removed", func() bool {
+	set(comms.FactPage, comms.PageQuiet)
+	set(comms.FactKeeps, "2000")
+	await(t, "the messages are removed", func() bool {
 		page, err := owner.History(testContext(t), comms.History{Room: room, From: 1, Limit: 9})
-		return err == nil && page.First == last.Seq && len(page.Records) == 1
+		return err == nil && len(page.Records) == 1
 	})
-	return first, last
+	set(comms.FactKeeps, "0")
+	return first, say("last")
 }
 
 // TestHTTPReadersResumeAfterRetention also checks that no published page shows removed messages.
@@ -56,8 +59,8 @@ func TestHTTPReadersResumeAfterRetention(t *testing.T) {
 	owner := registerUsers(t, c.router, "sita")["sita"]
 	seen, last := expireAllButLast(t, owner, sieve)
 	for _, events := range []bool{false, true} {
-		got := readSome(t, web+"/rooms/"+sieve, seen.String(), events, 2)
-		if len(got) != 2 || got[0].Kind != "cut" || got[0].Seq != last.Seq-1 || got[1].Content != "last" {
+		got := readSome(t, web+"/rooms/"+sieve, seen.String(), events, 4)
+		if len(got) != 4 || got[0].Kind != "cut" || got[0].Seq != last.Seq-3 || got[3].Content != "last" {
 			t.Errorf("events %v: got %+v", events, got)
 		}
 	}
@@ -82,10 +85,10 @@ func TestLongTailResumesAfterRetention(t *testing.T) {
 	t.Parallel()
 	seen, last := expireAllButLast(t, registerUsers(t, c.router, "dora")["dora"], "den")
 	for name, router := range map[string]string{"at the shard": c.router, "through a router": c.relay} {
-		for _, since := range []string{"0", "1", seen.String(), comms.Position{Seq: last.Seq - 1, Epoch: last.Epoch}.String()} {
-			for _, until := range []string{"--count=1", "--no-follow"} {
+		for _, since := range []string{"0", "1", seen.String(), comms.Position{Seq: last.Seq - 3, Epoch: last.Epoch}.String()} {
+			for _, until := range []string{"--count=3", "--no-follow"} {
 				out, errs, code := px("tail", "--router", router, "--room", "den", "--since", since, until)
-				if code != 0 || !strings.HasSuffix(out, "dora: last\n") || strings.Count(out, "\n") != 1 {
+				if code != 0 || !strings.HasSuffix(out, "dora: last\n") || strings.Count(out, "\n") != 3 {
 					t.Errorf("%s, %s, since %s: %d, %q, %s", until, name, since, code, out, errs)
 				}
 			}

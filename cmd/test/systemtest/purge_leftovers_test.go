@@ -118,7 +118,7 @@ func leaveTraces(t *testing.T, router string) {
 	last := say(bob, "expiring", "last")
 	await(t, "retention", func() bool {
 		page, err := bob.History(ctx, comms.History{Room: "expiring", From: 1, Limit: 1})
-		return err == nil && page.First == last
+		return err == nil && page.First >= last
 	})
 	facts, err := bob.Facts(ctx, "expiring")
 	if slices.ContainsFunc(facts, func(f comms.Fact) bool { return f.Key == roomlog.FactTopicAuthor }) || err != nil {
