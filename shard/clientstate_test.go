@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
@@ -67,6 +68,36 @@ func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 	}
 	awaitErased(t, dir, "secret-000001-")
 	awaitErased(t, dir, "secret-000002-")
+}
+
+// TestStoredInputHistoryIsCleared saves a state as the SSH gateway of 0.12.0 does. Its user never returns.
+func TestStoredInputHistoryIsCleared(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	store, err := sqlitelog.Open(dir, sqlitelog.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := serverOn(t, store, func(s *Server) { s.timing.eraseQuiet = time.Millisecond })
+	addr, key := server.opts.Listener.Addr().String(), newKey(t)
+	if code := loginOperator(t, addr).changeAccount(comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: key}); code != "" {
+		t.Fatal(code)
+	}
+	ada := loginAs(t, addr, "ada", key, "")
+	const rest = `"rooms":{"go":{"draft":"a draft"}}}`
+	saved := `{"inputs":["secret-000001-x"],"input_rooms":["go"],"input_messages":[{"room":"go","seq":1}],` + rest
+	if code := ada.errorCode(comms.SetFact{Room: "@ada", Key: comms.FactVisit, Value: saved}); code != "" {
+		t.Fatal(code)
+	}
+	p := server.findPartition(membership.Partition("@ada"))
+	p.mu.Lock()
+	p.retention.next = time.Time{}
+	p.mu.Unlock()
+	awaitErased(t, dir, "secret-000001-")
+	facts, _ := ada.ask(comms.ListFacts{Room: "@ada", Tag: "f"}).(comms.RoomFacts)
+	if len(facts.Facts) != 1 || comms.ParseVisit(facts.Facts[0].Value).Text != "{"+rest {
+		t.Errorf("got %+v, want the state without its input history", facts)
+	}
 }
 
 // closeRoom unloads a room, as happens after it has been empty for a minute.

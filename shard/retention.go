@@ -68,6 +68,9 @@ func (p *partition) expireIfDue(now time.Time) {
 func (p *partition) expireRooms(ctx context.Context, epoch uint64) (pause time.Duration, firstErr error) {
 	pause = retentionInterval
 	for info, err := range roomlog.EachRoom(ctx, p.server.opts.Log, p.id, "") {
+		if err == nil && hasInputHistory(info) {
+			err = p.clearInputHistory(ctx, info.Name)
+		}
 		period := p.server.retentionPeriod(info)
 		if err == nil && period > 0 {
 			pause = min(pause, period/retentionScans)
@@ -93,10 +96,10 @@ func (s *Server) retentionPeriod(info roomlog.RoomInfo) time.Duration {
 	return facts.Retention(s.opts.Limits)
 }
 
-// hasRetention reports whether any room of a partition has a retention period, or is due to be trimmed.
+// hasRetention reports whether any room of a partition has a retention period or an input history, or is due to be trimmed.
 func (s *Server) hasRetention(ctx context.Context, partition int) (bool, error) {
 	for info, err := range roomlog.EachRoom(ctx, s.opts.Log, partition, "") {
-		if err != nil || s.retentionPeriod(info) > 0 {
+		if err != nil || s.retentionPeriod(info) > 0 || hasInputHistory(info) {
 			return err == nil, err
 		}
 		if isDue, err := s.isTrimDue(ctx, partition, info); err != nil || isDue {

@@ -22,6 +22,8 @@ func (s State) ForCluster(saved Saved, savedActive string) Saved {
 		}
 	}
 	saved.Ignored, saved.TimeZone = nil, ""
+	// The input history would keep the text of messages that are deleted or expire while the user is away.
+	saved.Inputs, saved.InputRooms, saved.InputMessages = nil, nil, nil
 	marks, rooms := s.Personal.Marks(), map[string]SavedRoom{}
 	for name, r := range saved.Rooms {
 		r.About, r.Title, r.Archived, r.Audience = "", "", false, comms.Audience{}

@@ -9,8 +9,8 @@ import (
 )
 
 // EncodeWithin encodes s as JSON of at most maxBytes, which must be at least 1,000, and also returns what was kept.
-// To fit, it drops the oldest input history first, then everything about rooms except their drafts, then the settings,
-// then the oldest of NotSent, and finally the longest drafts and unsent messages.
+// To fit, it drops everything about rooms except their drafts first, then the settings, then the oldest of NotSent, and
+// finally the longest drafts and unsent messages.
 func (s Saved) EncodeWithin(maxBytes int) (text string, kept Saved) {
 	for {
 		b, err := json.Marshal(s)
@@ -20,20 +20,12 @@ func (s Saved) EncodeWithin(maxBytes int) (text string, kept Saved) {
 		if len(b) <= maxBytes {
 			return string(b), s
 		}
-		s = s.shrink(len(b) - maxBytes)
+		s = s.shrink()
 	}
 }
 
-// shrink takes the next step of EncodeWithin. Of the input history, it drops about the given number of bytes.
-func (s Saved) shrink(bytes int) Saved {
-	lines := 0
-	for ; lines < len(s.Inputs) && bytes > 0; lines++ {
-		bytes -= len(s.Inputs[lines])
-	}
-	if lines > 0 {
-		s.Inputs, s.InputRooms, s.InputMessages = s.Inputs[lines:], s.InputRooms[lines:], s.InputMessages[lines:]
-		return s
-	}
+// shrink takes the next step of EncodeWithin.
+func (s Saved) shrink() Saved {
 	drafts := s.drafts()
 	if r, isSaved := s.Rooms[s.Active]; isSaved { // The next login must not reopen the room if the user has left it.
 		drafts[s.Active] = SavedRoom{Joined: r.Joined, Parted: r.Parted}.withDraftsOf(r)

@@ -13,17 +13,17 @@ import (
 func TestEncodeWithinDropsLeastImportantFirst(t *testing.T) {
 	long := strings.Repeat("x", 900)
 	saved := Saved{
-		Active: "go", Inputs: []string{"first", long, "last"}, InputRooms: []string{"go", "go", "go"}, InputMessages: make([]SentMessage, 3),
+		Active: "go",
 		Rooms:  map[string]SavedRoom{"go": {Joined: true, Draft: "a draft", Read: 7}, "tea": {Draft: long}},
 		Outbox: []SavedMessage{{Room: "go", ID: "x.1", Text: "hello"}, {Room: "go", ID: "x.2", Text: long + "!"}},
 	}
 	for _, c := range []struct {
 		most int
-		want string // what is kept: (f)irst and (l)ast input, (g)o and (t)ea drafts, messages 1 and 2
-	}{{5000, "flgt12"}, {2900, "lgt12"}, {2000, "gt12"}, {1500, "gt1"}, {1000, "g1"}} {
+		want string // what is kept: (g)o and (t)ea drafts, messages 1 and 2
+	}{{5000, "gt12"}, {2000, "gt12"}, {1500, "gt1"}, {1000, "g1"}} {
 		text, kept := saved.EncodeWithin(c.most)
 		got := ""
-		for _, part := range []struct{ letter, text string }{{"f", `"first"`}, {"l", `"last"`}, {"g", "a draft"}, {"t", `"draft":"xxx`}, {"1", "hello"}, {"2", "x!"}} {
+		for _, part := range []struct{ letter, text string }{{"g", "a draft"}, {"t", `"draft":"xxx`}, {"1", "hello"}, {"2", "x!"}} {
 			if strings.Contains(text, part.text) {
 				got += part.letter
 			}

@@ -83,6 +83,9 @@ func TestClientsShareAProcess(t *testing.T) {
 			f.Known = []comms.Fact{{Key: fact.Key, Value: comms.Visit{Seq: 1, Text: fact.Value}.String()}}
 		}
 	}
+	if saved := f.Known[0].Value; strings.Contains(saved, "again") {
+		t.Errorf("the saved state has a copy of a sent message: %s", saved)
+	}
 	f.Mu.Unlock()
 	opts.User, opts.LogIn = "ada", adas
 	again := connectRemoteUser(t, terminals, map[string]string{"TERM": "xterm"}, opts)

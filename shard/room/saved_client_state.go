@@ -44,10 +44,28 @@ func (r *Room) RenewClientState(first uint64, outcome chan<- Outcome) {
 		if visit.Seq == 0 || visit.Seq >= first {
 			return ""
 		}
-		visit.Seq = r.sequencer.upcoming()
-		fact := comms.Fact{Key: comms.FactVisit, Value: visit.String()}
-		return roomlog.SetContent(describeFact(owner, fact), fact)
+		return r.clientStateContent(owner, visit)
 	}), outcome)
+}
+
+// RewriteClientState is like SetForOwner, but saves the client state again if rewrite changes its text.
+func (r *Room) RewriteClientState(rewrite func(text string) string, outcome chan<- Outcome) {
+	r.queueForOwner(r.systemRecord(nil, func() string {
+		visit := comms.ParseVisit(r.facts.Set[comms.FactVisit])
+		before := visit.Text
+		visit.Text = rewrite(before)
+		if visit.Text == before {
+			return ""
+		}
+		return r.clientStateContent(comms.NoticeUser, visit)
+	}), outcome)
+}
+
+// clientStateContent returns the content with which the room's next record saves a client state again.
+func (r *Room) clientStateContent(author string, visit comms.Visit) string {
+	visit.Seq = r.sequencer.upcoming()
+	fact := comms.Fact{Key: comms.FactVisit, Value: visit.String()}
+	return roomlog.SetContent(describeFact(author, fact), fact)
 }
 
 // replacedClientState checks whether next replaces the saved client state. If so, it returns the record of the previous
