@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/cmd/internal/load/stress"
 )
 
-// compare measures the profiles on px, NATS and the --against build of px, alternating between them.
+// compare measures the profiles on px, NATS core, JetStream and the --against build of px, alternating between them.
 func compare(c *cli.Context) error {
 	if c.Int("runs") < 1 {
 		return errors.New("--runs must be at least 1")
@@ -69,7 +69,7 @@ func (b *bench) runEach(targets []target, p stress.Profile) (map[string]*stress.
 func (b *bench) targets() []target {
 	targets := []target{b.pxCluster(1, "")}
 	if !b.Bool("no-nats") {
-		targets = append(targets, natsTarget{b.self})
+		targets = append(targets, natsTarget{b.self}, singleJetStreamTarget{b.self})
 	}
 	if path := b.String("against"); path != "" {
 		other := b.pxCluster(1, "")

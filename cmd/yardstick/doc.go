@@ -1,9 +1,10 @@
-// Command yardstick benchmarks px against NATS core, which delivers messages without storing them. Both get the same
+// Command yardstick benchmarks px, with its default settings, against two peers. NATS core delivers messages without
+// storing them. JetStream, like px, syncs each message to disk first, so TMPDIR must be on a real disk. All get the same
 // load from the same generator, alternately, on the same machine. Quote the ratios that it prints, because absolute
 // times depend on the machine and its other load. The column "strangers" shows how many cores other programs used; if
 // it is high, measure again. To load a running cluster, use px stress instead.
 //
-// Without a subcommand, yardstick compares px with NATS core, and with another build of px if --against is set
+// Without a subcommand, yardstick compares px with both peers, and with another build of px if --against is set
 // (compare_targets.go, which is the file to read first, and report.go). The subcommands measure what one profile on one
 // server cannot show (scenario*.go).
 //

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -24,18 +25,46 @@ const (
 	ackPrefix   = "ack."
 )
 
-// jetStreamOptions configures one of three clustered servers. Like px's stores, it syncs every write.
-func jetStreamOptions(dir string, number int) *server.Options {
+// jetStreamOptions configures a server with "sync_interval: always". Like px, it syncs a message before it acknowledges
+// and delivers it.
+func jetStreamOptions(dir string) *server.Options {
+	return &server.Options{JetStream: true, StoreDir: dir, SyncAlways: true}
+}
+
+// replicaOptions configures one of three clustered servers.
+func replicaOptions(dir string, number int) *server.Options {
 	var routes []string
 	for i := range replicas {
 		routes = append(routes, fmt.Sprint("nats://127.0.0.1:", machinePort(i)))
 	}
 	name := fmt.Sprint("n", number)
-	return &server.Options{
-		ServerName: name, JetStream: true, StoreDir: filepath.Join(dir, name), SyncAlways: true,
-		Cluster: server.ClusterOpts{Name: "yardstick", Host: "127.0.0.1", Port: machinePort(number)},
-		Routes:  server.RoutesFromStr(strings.Join(routes, ",")),
+	opts := jetStreamOptions(filepath.Join(dir, name))
+	opts.ServerName = name
+	opts.Cluster = server.ClusterOpts{Name: "yardstick", Host: "127.0.0.1", Port: machinePort(number)}
+	opts.Routes = server.RoutesFromStr(strings.Join(routes, ","))
+	return opts
+}
+
+// singleJetStreamTarget is one NATS server with a stream for each room. A single server syncs each message of a stream
+// separately, so it is fastest if the rooms can sync at the same time, as px's partitions do.
+type singleJetStreamTarget struct{ self string }
+
+func (singleJetStreamTarget) name() string { return "jetstream" }
+
+func (t singleJetStreamTarget) start(ctx context.Context) (runningTarget, error) {
+	dir, err := os.MkdirTemp("", "yardstick-")
+	if err != nil {
+		return runningTarget{}, err
 	}
+	p, err := startServer(ctx, os.Stderr, t.self, "serve-nats", "--store", dir)
+	if err != nil {
+		return runningTarget{}, errors.Join(err, os.RemoveAll(dir))
+	}
+	stop := func() {
+		p.stop()
+		os.RemoveAll(dir)
+	}
+	return runningTarget{dialect: newJetStream([]string{p.addr("client")}, streamPerRoom), pids: []int{p.pid()}, stop: stop}, nil
 }
 
 // jetStreamTarget is three NATS servers, with the rooms spread over a number of streams. Several streams cost more than
@@ -80,6 +109,9 @@ type jetStream struct {
 	senders map[string]bool   // those that have subscribed to their acknowledgements
 }
 
+// streamPerRoom is a number of streams that stands for the number of rooms.
+const streamPerRoom = 0
+
 func newJetStream(addrs []string, streams int) *jetStream {
 	return &jetStream{
 		addrs: addrs, streams: streams, places: map[string]string{}, inputs: map[string]string{}, senders: map[string]bool{},
@@ -90,6 +122,9 @@ func (j *jetStream) Place(room string) string { return j.places[room] }
 
 // Prepare creates the streams. It assigns each room to one server, so that a message reaches its readers over one route.
 func (j *jetStream) Prepare(ctx context.Context, rooms []string) error {
+	if j.streams == streamPerRoom {
+		j.streams = len(rooms)
+	}
 	for i, room := range rooms {
 		j.places[room] = j.addrs[i%len(j.addrs)]
 		j.inputs[room] = fmt.Sprint(inputPrefix, i%j.streams, ".", room)

@@ -27,10 +27,10 @@ func newApp() *cli.App {
 		commands = append(commands, s.command())
 	}
 	return &cli.App{
-		Name: "yardstick", Usage: "compare px with NATS core", UsageText: "yardstick --px ./px --profile fanout --runs 5 --duration 5s",
+		Name: "yardstick", Usage: "compare px with NATS core and with JetStream", UsageText: "yardstick --px ./px --profile fanout --runs 5 --duration 5s",
 		Flags: append(commonFlags(5),
 			againstFlag(),
-			&cli.BoolFlag{Name: "no-nats", Usage: "do not measure NATS"},
+			&cli.BoolFlag{Name: "no-nats", Usage: "do not measure NATS core and JetStream"},
 			profileFlag(loadProfiles()...),
 			&cli.DurationFlag{Name: "warmup", Value: time.Second, Usage: "duration of traffic before the measurement"},
 		),

@@ -21,8 +21,11 @@ func serveNATSCommand() *cli.Command {
 		Name: "serve-nats", Hidden: true, HideHelpCommand: true, Usage: "run the NATS server that is measured",
 		Flags: []cli.Flag{&cli.StringFlag{Name: "store"}, &cli.IntFlag{Name: "number"}},
 		Action: func(c *cli.Context) error {
-			if dir := c.String("store"); dir != "" {
-				return serveNATS(c.Context, jetStreamOptions(dir, c.Int("number")))
+			switch dir := c.String("store"); {
+			case c.IsSet("number"):
+				return serveNATS(c.Context, replicaOptions(dir, c.Int("number")))
+			case dir != "":
+				return serveNATS(c.Context, jetStreamOptions(dir))
 			}
 			return serveNATS(c.Context, &server.Options{})
 		},

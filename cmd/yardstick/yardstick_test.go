@@ -65,12 +65,14 @@ func TestSameLoadOnNATS(t *testing.T) {
 }
 
 func TestSameLoadOnJetStream(t *testing.T) {
-	addr := natsServer(t, &server.Options{JetStream: true, StoreDir: t.TempDir()})
-	p := mustProfile("small", 2*time.Minute)
-	p.Messages = 500
-	r, err := stress.Run(t.Context(), newJetStream([]string{addr}, pxStreams), p, stress.Options{DrainTimeout: 2 * time.Minute})
-	if err != nil || r.Sent < 500 || r.Delivered != 5*r.Sent {
-		t.Errorf("got %+v, %v; want 5 deliveries of each message", r.Tally, err)
+	for _, streams := range []int{pxStreams, streamPerRoom} {
+		addr := natsServer(t, jetStreamOptions(t.TempDir()))
+		p := mustProfile("small", 2*time.Minute)
+		p.Messages = 500
+		r, err := stress.Run(t.Context(), newJetStream([]string{addr}, streams), p, stress.Options{DrainTimeout: 2 * time.Minute})
+		if err != nil || r.Sent < 500 || r.Delivered != 5*r.Sent {
+			t.Errorf("%d streams: got %+v, %v; want 5 deliveries of each message", streams, r.Tally, err)
+		}
 	}
 }
 
