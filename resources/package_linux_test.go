@@ -10,15 +10,16 @@ import (
 	"testing"
 )
 
-// TestAnonymousReadingIsOffInNewInstallationsOnly runs the package's scripts in a scratch root, with the arguments that
+// TestOnlyNewInstallationsExtendTheConfiguration runs the package's scripts in a scratch root, with the arguments that
 // dpkg and rpm pass. scripts/upgrade tests the real packages under systemd.
-func TestAnonymousReadingIsOffInNewInstallationsOnly(t *testing.T) {
+func TestOnlyNewInstallationsExtendTheConfiguration(t *testing.T) {
 	for name, c := range map[string]struct {
-		args           string
-		hasConfig, off bool
+		args      string
+		hasConfig bool
+		isNew     bool
 	}{
-		"dpkg, new":                {args: "install", off: true},
-		"rpm, new":                 {args: "1", off: true},
+		"dpkg, new":                {args: "install", isNew: true},
+		"rpm, new":                 {args: "1", isNew: true},
 		"dpkg, upgrade":            {args: "upgrade 0.1 0.2", hasConfig: true},
 		"rpm, upgrade":             {args: "2", hasConfig: true},
 		"dpkg, removed and put in": {args: "install 0.1 0.2", hasConfig: true},
@@ -41,8 +42,8 @@ func TestAnonymousReadingIsOffInNewInstallationsOnly(t *testing.T) {
 				t.Fatalf("%v\n%s", err, out)
 			}
 			config, err := os.ReadFile(filepath.Join(root, "etc/px.conf"))
-			if n := strings.Count(string(config), "\nPX_ANONYMOUS_READ=off\n"); err != nil || n > 1 || (n == 1) != c.off {
-				t.Errorf("px.conf has the setting %d times (%v), want it: %v", n, err, c.off)
+			if n := strings.Count(string(config), "\n#PX_WEB_URL="); err != nil || n > 1 || (n == 1) != c.isNew {
+				t.Errorf("px.conf has the example %d times (%v), want it: %v", n, err, c.isNew)
 			}
 		})
 	}

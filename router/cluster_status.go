@@ -92,7 +92,7 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	report.AutoRebalance = r.opts.Names.RebalanceWindow() > 0
 	report.NoAnonymousRead = r.opts.WebhookURL == "" && r.opts.WebURL != "" // Gateways always require a token.
 	if r.opts.WebhookListener != nil {
-		report.NoAnonymousRead = r.opts.NoAnonymousRead || r.opts.Names.Private()
+		report.NoAnonymousRead = !r.opts.AnonymousRead || r.opts.Names.Private()
 	}
 	if policy := r.opts.Names.Policy(); policy.State != accounts.PolicyOpen {
 		report.Door = policy.String()

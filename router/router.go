@@ -72,9 +72,9 @@ type Options struct {
 	// clients connect to shards directly.
 	Public string
 
-	// NoAnonymousRead makes /rooms/ROOM on the webhook port require a token. Published pages stay readable, because
-	// the rooms' owners chose to publish them.
-	NoAnonymousRead bool
+	// AnonymousRead lets /rooms/ROOM on the webhook port serve public rooms without a token. Published pages never
+	// require one, because the rooms' owners chose to publish them.
+	AnonymousRead bool
 
 	Files FileOptions // the zero value disables files
 

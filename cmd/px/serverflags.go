@@ -73,7 +73,7 @@ func routerAccessFlags() []cli.Flag {
 		cmdline.StringFlag("webhook-url", "", "public base `URL` that px puts at the start of each new webhook URL. "+
 			"Set this flag if a proxy or another router serves the webhooks "+
 			"(default: this router's host and webhook port if it has one, otherwise --web-url)"),
-		cmdline.StringFlag("anonymous-read", "on", "whether the HTTP API on the webhook port lets anyone read public rooms without a token (`on|off`)"),
+		cmdline.StringFlag("anonymous-read", "off", "whether the HTTP API on the webhook port lets anyone read public rooms without a token (`on|off`)"),
 	)
 }
 
@@ -116,9 +116,9 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 		cfg.WebURL = web.String()
 	}
 	switch value := c.String("anonymous-read"); value {
-	case "", "on": // The value is empty for px shard, which does not have this flag.
-	case "off":
-		cfg.NoAnonymousRead = true
+	case "", "off": // The value is empty for px shard, which does not have this flag.
+	case "on":
+		cfg.AnonymousRead = true
 	default:
 		return app.Config{}, cmdline.Usagef("--anonymous-read %q: use on or off", value)
 	}

@@ -23,10 +23,6 @@ Each run of this command creates a new webhook. The webhook can post to ROOM, an
 NAME is normally your own account. An operator can also give an unregistered name as NAME. px then creates an account of that
 name, which has webhooks but no devices. To act as an operator, use the cluster secret, or set --user to an operator's account.
 
-If the router has a webhook port, by default anyone who can connect to that port can read the history of every
-public room. To require a read token for this, run the router with --anonymous-read off. Rooms that are published as web pages
-stay readable without a token.
-
 --json prints an object with the keys "user", "room", "url" and, with --read, "token".`
 
 func webhookCommand() *cli.Command {
@@ -112,9 +108,7 @@ func createWebhook(ctx context.Context, c *cli.Context, l login, name, room stri
 	}
 	fmt.Println(prints)
 	fmt.Fprintf(os.Stderr, "px: %s\n", hint)
-	if status, err := l.session.Status(ctx); err == nil && status.NoAnonymousRead {
-		fmt.Fprintln(os.Stderr, "px: requests to the webhook port without a read token can read only the published pages of rooms")
-	} else {
+	if status, err := l.session.Status(ctx); err == nil && !status.NoAnonymousRead {
 		fmt.Fprintln(os.Stderr, "px: anyone who can connect to the webhook port can also read every public room; to prevent that, run the router with --anonymous-read off")
 	}
 	return nil

@@ -28,25 +28,25 @@ import (
 
 // Config configures a cluster node. The zero value of a field selects its default.
 type Config struct {
-	Name            string   // stable node name; required
-	Cluster         string   // gossip label; empty: membership.DefaultCluster
-	Data            string   // shared data directory; required
-	SecretFile      string   // file with the cluster secret; empty: Secret, then Data/secret
-	Secret          string   // the cluster secret (PX_SECRET): 32 bytes in hexadecimal or base64
-	Listen          string   // host:port for clients
-	HTTP            string   // router only: host:port for health and status; empty: disabled
-	HTTPIsOptional  bool     // the router also runs if that address is in use
-	WebhookListen   string   // router only: host:port for webhooks and the HTTP API, or "systemd"; empty: disabled
-	WebhookURL      string   // public URL of this or another router's webhook listener; empty: derived from this router's host
-	WebURL          string   // URL of the web client, for links; empty: none
-	NoAnonymousRead bool     // reading a room through the HTTP API requires a token
-	Advertise       string   // host or host:port at which others reach this node, if not Listen
-	Public          string   // the router's public host:port for relayed clients; empty: clients connect to shards directly
-	BehindProxy     bool     // router only: a proxy terminates the clients' TLS
-	Gossip          string   // host:port for gossip; empty: 127.0.0.1:7946 or the next free port
-	Join            []string // gossip addresses of seed nodes
-	RestartCommand  string   // shard only: restart instructions shown to operators
-	RoomsFile       string   // rooms file; empty: the embedded one
+	Name           string   // stable node name; required
+	Cluster        string   // gossip label; empty: membership.DefaultCluster
+	Data           string   // shared data directory; required
+	SecretFile     string   // file with the cluster secret; empty: Secret, then Data/secret
+	Secret         string   // the cluster secret (PX_SECRET): 32 bytes in hexadecimal or base64
+	Listen         string   // host:port for clients
+	HTTP           string   // router only: host:port for health and status; empty: disabled
+	HTTPIsOptional bool     // the router also runs if that address is in use
+	WebhookListen  string   // router only: host:port for webhooks and the HTTP API, or "systemd"; empty: disabled
+	WebhookURL     string   // public URL of this or another router's webhook listener; empty: derived from this router's host
+	WebURL         string   // URL of the web client, for links; empty: none
+	AnonymousRead  bool     // the webhook port serves public rooms without a token
+	Advertise      string   // host or host:port at which others reach this node, if not Listen
+	Public         string   // the router's public host:port for relayed clients; empty: clients connect to shards directly
+	BehindProxy    bool     // router only: a proxy terminates the clients' TLS
+	Gossip         string   // host:port for gossip; empty: 127.0.0.1:7946 or the next free port
+	Join           []string // gossip addresses of seed nodes
+	RestartCommand string   // shard only: restart instructions shown to operators
+	RoomsFile      string   // rooms file; empty: the embedded one
 
 	Log  string // storage: empty for SQLite below Data, or nats://host[,host...]
 	NATS NATS   // connection settings, used if Log is a NATS URL

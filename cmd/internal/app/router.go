@@ -61,7 +61,7 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, Listener: ln, TLS: m.tlsState.listener, MachineTLS: m.tlsState.machines,
 		HTTP: web, WebhookListener: hooks, WebhookURL: cfg.WebhookURL, WebURL: cfg.WebURL, Gossip: m.cluster,
 		Gone: m.liveness.Gone, Peers: m.peers, Dial: m.tlsState.dial, Keys: m.keys, Names: m.accounts.Directory, ReadNames: m.accounts.read, ReadAudit: m.accounts.readAudit, ReadUserData: m.accounts.readUserData, Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom, Logger: m.logger, Public: cfg.Public, BehindProxy: cfg.BehindProxy,
-		NoAnonymousRead: cfg.NoAnonymousRead, Files: cfg.fileOptions(log, m.accounts), Health: m.health, Missing: m.liveness.SilentShards,
+		AnonymousRead: cfg.AnonymousRead, Files: cfg.fileOptions(log, m.accounts), Health: m.health, Missing: m.liveness.SilentShards,
 		Replicas: cfg.Replicas, ReadRoomsWithRole: m.accounts.readRoomsWithRole, ReadRoomUsage: m.accounts.readRoomUsage,
 		ReadSpace: m.accounts.readSpace,
 	})

@@ -44,9 +44,9 @@ func sharedSettings() []sharedSetting {
 		set:  func(c *Config, value string) error { return parseExempt(value, &c.LimitExempt) },
 	}, {
 		flag: "anonymous-read", routerOnly: true,
-		get: func(c Config) string { return onOrOff(!c.NoAnonymousRead) },
+		get: func(c Config) string { return onOrOff(c.AnonymousRead) },
 		set: func(c *Config, value string) error {
-			c.NoAnonymousRead = value == off
+			c.AnonymousRead = value != off
 			return nil
 		},
 	}, {
@@ -178,7 +178,9 @@ func (c Config) GivenSettings() machine.Settings {
 func (c Config) EffectiveSettings(hasRouter bool) machine.Settings {
 	settings := machine.Settings{}
 	for _, s := range sharedSettings() {
-		if value := s.reported(c); value != "" && (hasRouter || !s.routerOnly) {
+		// Releases up to 0.12.0 have another default for this flag, which must cause no fault where it has no effect.
+		isUnused := s.flag == "anonymous-read" && c.WebhookListen == "" && !s.isChosen(c)
+		if value := s.reported(c); value != "" && !isUnused && (hasRouter || !s.routerOnly) {
 			settings[s.flag] = value
 		}
 	}

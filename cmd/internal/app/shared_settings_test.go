@@ -46,7 +46,8 @@ func TestSettingsSurviveTwoJoins(t *testing.T) {
 		{Config{LimitExempt: []netip.Prefix{}}, "limit-exempt", "off"},
 		{Config{LimitExempt: []netip.Prefix{office}}, "limit-exempt", "192.0.2.0/24,off"},
 		{Config{LimitExempt: append(limits.Loopback(), office)}, "limit-exempt", "127.0.0.0/8,192.0.2.0/24,::1/128"},
-		{Config{NoAnonymousRead: true}, "anonymous-read", "off"},
+		{Config{AnonymousRead: true}, "anonymous-read", "on"},
+		{Config{GivenFlags: []string{"anonymous-read"}}, "anonymous-read", "off"},
 		{Config{PushHosts: hosts}, "push-host", "10.0.0.7,10.0.0.7/32,10.1.0.0/16,ntfy.lan:2586"},
 		{Config{WebPushURL: "https://chat.example.org"}, "web-push", "https://chat.example.org"},
 		{Config{WebPushHosts: hosts}, "web-push-host", "10.0.0.7,10.0.0.7/32,10.1.0.0/16,ntfy.lan:2586"},
@@ -95,5 +96,16 @@ func TestDefaultRoomsAreInherited(t *testing.T) {
 	})
 	if len(found) != 1 || !strings.HasSuffix(found[0].Values, " on m1, m2; the built-in list on m3") {
 		t.Errorf("got disagreements %v", found)
+	}
+}
+
+func TestAnonymousReadIsComparedOnlyWhereItMatters(t *testing.T) {
+	for _, test := range []struct {
+		config Config
+		want   string
+	}{{Config{}, ""}, {Config{WebhookListen: ":8082"}, "off"}, {Config{AnonymousRead: true}, "on"}} {
+		if got := test.config.EffectiveSettings(true)["anonymous-read"]; got != test.want {
+			t.Errorf("%+v: got %q, want %q", test.config, got, test.want)
+		}
 	}
 }

@@ -8,17 +8,17 @@ import (
 	"testing"
 )
 
-// TestAnonymousRead runs one router with the default, and one that is configured as a new package is.
+// TestAnonymousRead runs one router with the default, and one that allows anonymous reading.
 func TestAnonymousRead(t *testing.T) {
 	t.Parallel()
 	c := startWebhookCluster(t, 1, 1)
 	cmd := exec.Command(pxBinary(), "router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0")
-	cmd.Env = append(os.Environ(), "PX_ANONYMOUS_READ=off")
-	off, err := launch(t, cmd)
+	cmd.Env = append(os.Environ(), "PX_ANONYMOUS_READ=on")
+	on, err := launch(t, cmd)
 	if err != nil {
-		t.Fatal(err, off.log())
+		t.Fatal(err, on.log())
 	}
-	on := c.routers[0]
+	off := c.routers[0]
 	run := func(router *process, command string, args ...string) (out, errs string) {
 		t.Helper()
 		out, errs, code := px(append([]string{command, "--router", router.addr("client"), "--data", c.dir}, args...)...)
@@ -30,8 +30,8 @@ func TestAnonymousRead(t *testing.T) {
 	var token string
 	for router, want := range map[*process]string{on: "read every public room", off: "published pages"} {
 		var hint string
-		if token, hint = run(router, "webhook", "create", "--read", "archiver", "go"); !strings.Contains(hint, want) {
-			t.Errorf("px hook prints %q, want %q", hint, want)
+		if token, hint = run(router, "webhook", "create", "--read", "archiver", "go"); strings.Contains(hint, "anyone") != (router == on) {
+			t.Errorf("px webhook create prints %q, want a warning: %t", hint, router == on)
 		}
 		await(t, "log line with "+want, func() bool { return strings.Contains(router.log(), want) })
 	}

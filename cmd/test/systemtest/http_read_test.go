@@ -30,7 +30,8 @@ func TestLongHTTPReadersResumeAcrossFailover(t *testing.T) {
 	shards := map[string]*process{"s1": startShard(t, dir, "s1"), "s2": startShard(t, dir, "s2"), "s3": startShard(t, dir, "s3")}
 	var routers []*process
 	for range 2 { // One router may lag behind what a reader got from the other.
-		routers = append(routers, start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0"))
+		routers = append(routers, start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0",
+			"--anonymous-read", "on"))
 	}
 	router := routers[0]
 	writer := connectTo(t, "writer", router.addr("client"))

@@ -76,7 +76,7 @@ func TestJoinWithExplicitDefaultsIsRejected(t *testing.T) {
 	flags, defaults := []string{"--new-cluster"}, []string{"up", "--machine", second.addr}
 	settings := [][3]string{
 		{"--retention", "30d", "off"}, {"--file-space", "off", "1GB"}, {"--rate-limit", "5", "50"}, {"--presence-limit", "off", "1000"},
-		{"--anonymous-read", "off", "on"}, {"--push-host", "127.0.0.1:1", "off"}, {"--push-delay", "5s", "1m"},
+		{"--anonymous-read", "on", "off"}, {"--push-host", "127.0.0.1:1", "off"}, {"--push-delay", "5s", "1m"},
 		{"--limit-exempt", "off", "127.0.0.0/8"},
 	}
 	for _, s := range settings {

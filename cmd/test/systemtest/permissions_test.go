@@ -77,7 +77,8 @@ func startAccessCluster(t *testing.T) *accessCluster {
 		keys: map[string]ed25519.PrivateKey{}, signers: map[string]ssh.Signer{}, webhooks: map[string]client.Hook{}, readers: map[string]client.Hook{},
 	}
 	startShard(t, c.dir, "s1")
-	router := start(t, "router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0")
+	router := start(t, "router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "127.0.0.1:0",
+		"--anonymous-read", "on")
 	start(t, "router", "--data", c.dir, "--listen", c.relay, "--public", c.relay, "--http=", "--gossip", "127.0.0.1:0")
 	c.router, c.http = router.addr("client"), router.addr("hooks")
 	c.ssh = start(t, "ssh", "--router", c.router, "--data", c.dir, "--listen", "127.0.0.1:0").addr("ssh")

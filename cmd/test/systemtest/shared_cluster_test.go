@@ -73,7 +73,8 @@ func startCluster(t testing.TB) *cluster {
 	}
 	c := &cluster{dir: dir, relay: freeAddr(t)}
 	for _, args := range []string{
-		"shard --name s1", "shard --name s2", "router --listen 127.0.0.1:0 --http= --webhook-listen 127.0.0.1:0", "router --listen " + c.relay + " --http= --public " + c.relay,
+		"shard --name s1", "shard --name s2", "router --listen 127.0.0.1:0 --http= --webhook-listen 127.0.0.1:0 --anonymous-read on",
+		"router --listen " + c.relay + " --http= --public " + c.relay,
 	} {
 		p, line, err := startProcess(exec.Command(pxBinary(), append(strings.Fields(args), "--data", dir, "--gossip", "127.0.0.1:0")...))
 		if err == nil {

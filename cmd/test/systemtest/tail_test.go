@@ -71,7 +71,7 @@ func TestLongTailResumesAfterRestoredBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	startShard(t, restored, "s1")
-	router = startWebhookRouter(t, restored, "127.0.0.1:0")
+	router = startWebhookRouter(t, restored, "127.0.0.1:0", "--anonymous-read", "on")
 	const lost = "px: the store has lost the messages after #3, up to #5\n"
 	for _, c := range []struct{ say, since, texts, errs string }{
 		{"", positions[2], "", ""},

@@ -39,9 +39,10 @@ func startWebhookCluster(t testing.TB, shards, routers int) *webhookCluster {
 	return c
 }
 
-func startWebhookRouter(t testing.TB, dir, hooks string) *process {
+func startWebhookRouter(t testing.TB, dir, hooks string, flags ...string) *process {
 	t.Helper()
-	return start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", hooks)
+	args := []string{"router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", hooks}
+	return start(t, append(args, flags...)...)
 }
 
 // url returns the webhook URL at a router.

@@ -33,7 +33,8 @@ func TestWebhooksSurviveRouterRestart(t *testing.T) {
 	ln.Close()
 	restart := func() *process {
 		cmd := exec.Command("sh", "-c", `LISTEN_PID=$$ LISTEN_FDS=1 exec "$0" "$@"`, pxBinary(),
-			"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "systemd")
+			"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--webhook-listen", "systemd",
+			"--anonymous-read", "on")
 		cmd.ExtraFiles = append(cmd.ExtraFiles, held)
 		p, err := launch(t, cmd)
 		if err != nil {

@@ -33,12 +33,12 @@ const (
 	maxResponsesPerAddr = 50 // concurrent buffered responses per client address
 )
 
-// Options configures a Server. All fields except Listener, URL, TLS and NoAnonymousRead are required.
+// Options configures a Server. All fields except Listener, URL, TLS and AnonymousRead are required.
 type Options struct {
-	Listener        net.Listener // the Server closes it; nil: only forwarded requests are served
-	URL             string       // public base URL of the port, without a trailing slash
-	TLS             *tls.Config  // nil disables TLS
-	NoAnonymousRead bool         // /rooms/ROOM requires a token
+	Listener      net.Listener // the Server closes it; nil: only forwarded requests are served
+	URL           string       // public base URL of the port, without a trailing slash
+	TLS           *tls.Config  // nil disables TLS
+	AnonymousRead bool         // /rooms/ROOM serves public rooms without a token
 
 	Names           *accounts.Directory
 	RefreshAccounts func(context.Context)    // brings Names up to date
@@ -159,7 +159,7 @@ func (s *Server) logExposure() {
 		return
 	}
 	addr := s.opts.Listener.Addr()
-	if s.opts.NoAnonymousRead {
+	if !s.opts.AnonymousRead {
 		s.opts.Logger.Info("the webhook port serves published pages to anyone; all other requests to read or post require a token", "addr", addr.String())
 		return
 	}

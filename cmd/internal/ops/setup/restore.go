@@ -62,9 +62,7 @@ func (p *planner) addSavedSettings() error {
 	if p.config.joinsCluster() {
 		return fmt.Errorf("a restore creates a new cluster; remove the join token from %s, and then repeat this command", ConfigFile)
 	}
-	packaged := map[string]string{
-		"ROUTER_OPTIONS": packagedRouterOptions, "SSH_OPTIONS": "--listen 127.0.0.1:2222", "PX_ANONYMOUS_READ": "off",
-	}
+	packaged := map[string]string{"ROUTER_OPTIONS": packagedRouterOptions, "SSH_OPTIONS": "--listen 127.0.0.1:2222"}
 	for name, value := range p.portableSettings().Values {
 		if own := p.config.Values[name]; own == "" || own == packaged[name] { // The operator's edits here take precedence.
 			p.config.Values[name] = value
