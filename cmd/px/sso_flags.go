@@ -27,7 +27,8 @@ func oidcFlags() []cli.Flag {
 		cmdline.StringFlag("oidc-previous-issuer", "", "earlier issuer `URL` of the same provider; its users keep their accounts (default: off)"),
 		cmdline.StringFlag("oidc-client-id", "", "`ID` under which px is registered at the provider"),
 		cmdline.FileFlag("oidc-client-secret-file", "`FILE` with the client secret (default: none, for a public client)"),
-		cmdline.StringFlag("oidc-scopes", "openid profile email", "`SCOPES` to request, separated by spaces"),
+		cmdline.StringFlag("oidc-scopes", "", "`SCOPES` to request, separated by spaces "+
+			"(default: openid, profile, email, and the provider's scopes for the claims in the rules)"),
 		rules("oidc-allow", "admit the users who match `CLAIM=VALUE`, or \"any\" for everyone whom the provider authenticates; required, and may be repeated"),
 		rules("oidc-operator", "at each sign-in, grant the operator role to the users who match `CLAIM=VALUE`, and revoke it from all others; may be repeated (default: off)"),
 		rules("oidc-external", "give an external account to the admitted users who match `CLAIM=VALUE`; may be repeated (default: off)"),
@@ -52,7 +53,7 @@ func newProvider(c *cli.Context, urlFlag string, public *url.URL) (*openid.Provi
 		return nil, cmdline.Usagef("--oidc-issuer requires --%s, to which the provider sends users back", urlFlag)
 	case opts.ClientID == "":
 		return nil, cmdline.Usagef("--oidc-issuer requires --oidc-client-id")
-	case !slices.Contains(opts.Scopes, "openid"):
+	case len(opts.Scopes) > 0 && !slices.Contains(opts.Scopes, "openid"):
 		return nil, cmdline.Usagef(`--oidc-scopes must include "openid"`)
 	}
 	if previous := c.String("oidc-previous-issuer"); previous != "off" {
@@ -122,8 +123,15 @@ func checkProvider(c *cli.Context, opts webd.Options) error {
 	if err != nil {
 		return err
 	}
+	warnings, err := opts.Provider.ScopeWarnings(c.Context)
+	if err != nil {
+		return err
+	}
 	if warning != nil {
-		fmt.Fprintf(c.App.ErrWriter, "px: warning: %v\n", warning)
+		warnings = append(warnings, warning.Error())
+	}
+	for _, text := range warnings {
+		fmt.Fprintln(c.App.ErrWriter, "px: warning:", text)
 	}
 	_, err = fmt.Fprintf(c.App.ErrWriter, "px: the provider responds; only a sign-in proves the client secret and the redirect URI %s\n", opts.URL.String()+web.CallbackPath)
 	return err

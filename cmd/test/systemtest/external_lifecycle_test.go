@@ -344,6 +344,43 @@ func TestLongExternalRestrictionSurvives(t *testing.T) {
 	}
 }
 
+// TestLongUnrequestedClaimMakesOnlyNewAccountsExternal uses a provider that sends groups only for the scope of that name.
+func TestLongUnrequestedClaimMakesOnlyNewAccountsExternal(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	p := startProvider(t, map[string]*providerUser{"1": employee("bob", "admins"), "2": employee("eve", "contractors")})
+	team := startExternalTeam(t)
+	flags := []string{
+		"--listen", strings.TrimPrefix(p.web, "http://"), "--url", p.web, "--oidc-issuer", p.issuer, "--oidc-client-id", "px",
+		"--oidc-client-secret-file", p.secretFile, "--oidc-allow", "any", "--oidc-operator", "groups=admins",
+		"--oidc-external", "groups=contractors",
+	}
+	signIn := func(subject, user string, wantExternal bool) {
+		t.Helper()
+		browser := p.newBrowser()
+		if browser.signIn(p.web, subject) != signedIn {
+			browser.finish(p.web, user, "")
+		}
+		list, err := team.olga.People(testContext(t), comms.ListPeople{Users: []string{user}})
+		if err != nil || len(list.People) != 1 || list.People[0].External != wantExternal || list.People[0].Operator == wantExternal {
+			t.Fatalf("got %+v, %v; want %s to be external: %t, and otherwise an operator", list, err, user, wantExternal)
+		}
+	}
+	gateway := startWeb(t, team.dir, team.addr(), flags...)
+	signIn("1", "bob", false)
+	gateway.kill()
+
+	flags = append(flags, "--oidc-scopes", "openid profile email")
+	_, errs := mustPx(t, 0, append([]string{"web", "--check-config", "--data", team.dir}, flags...)...)
+	if !strings.Contains(errs, `omits "groups"`) || !strings.Contains(errs, "is external") {
+		t.Errorf("--check-config printed %q, want the reason for external accounts", errs)
+	}
+	startWeb(t, team.dir, team.addr(), flags...)
+	signIn("1", "bob", false)
+	signIn("2", "eve", true)
+	signIn("2", "eve", true)
+}
+
 func TestLongExternalSingleSignOn(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()

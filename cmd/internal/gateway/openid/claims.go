@@ -185,7 +185,7 @@ func (c claims) isExternal(rules []Rule) (bool, error) {
 }
 
 // identity returns the user's identity, unless the rules reject the user.
-func (c claims) identity(opts Options) (signon.Identity, error) {
+func (c claims) identity(opts Options, asked scopes) (signon.Identity, error) {
 	id := signon.Identity{
 		Issuer: opts.Issuer, Subject: c.text("sub"), Time: time.Now().UnixMilli(), PreviousIssuer: opts.PreviousIssuer,
 		Email: textfile.Shorten(c.text("email"), signon.MaxField, ""),
@@ -205,11 +205,16 @@ func (c claims) identity(opts Options) (signon.Identity, error) {
 	if id.External, err = c.isExternal(opts.External); err != nil {
 		return signon.Identity{}, err
 	}
+	isUnknown := func(rule Rule) bool {
+		_, found := c.values(rule.Claim)
+		return c.withholds(rule) || (!found && asked.omits(rule))
+	}
+	id.MayBeExternal = slices.ContainsFunc(opts.External, isUnknown)
 	switch {
 	case len(opts.Operator) == 0:
 	case c.checkAny(opts.Operator) == nil:
 		id.Role = signon.RoleOperator
-	case slices.ContainsFunc(opts.Operator, c.withholds): // The user may still match, so the role stays.
+	case slices.ContainsFunc(opts.Operator, isUnknown): // The user may still match, so the role stays.
 	default:
 		id.Role = signon.RoleMember
 	}

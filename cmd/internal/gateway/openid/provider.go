@@ -42,7 +42,7 @@ type Options struct {
 	ClientID     string
 	ClientSecret string // empty for a public client
 	RedirectURL  string
-	Scopes       []string
+	Scopes       []string // empty: see chooseScopes
 
 	PreviousIssuer string // see signon.Identity
 
@@ -50,6 +50,8 @@ type Options struct {
 	Operator []Rule // a user who matches one is an operator; empty: sign-ins leave the role alone
 	External []Rule // a user who matches one gets an external account
 }
+
+func (o Options) rules() []Rule { return slices.Concat(o.Allow, o.Operator, o.External) }
 
 // Provider is an OpenID Connect provider. It is first contacted when it is needed, so gateways start during its outage.
 type Provider struct {
@@ -64,6 +66,7 @@ type Provider struct {
 type discovery struct {
 	*oidc.Provider
 	oauth   oauth2.Config
+	scopes  scopes
 	keysURL string
 	methods []string // of client authentication
 	expires time.Time
@@ -81,6 +84,7 @@ func (p *Provider) discover(ctx context.Context) (*discovery, error) {
 	var listed struct {
 		KeysURL string   `json:"jwks_uri"`
 		Methods []string `json:"token_endpoint_auth_methods_supported"`
+		Scopes  []string `json:"scopes_supported"`
 	}
 	provider, err := oidc.NewProvider(oidc.ClientContext(ctx, p.client), p.opts.Issuer)
 	if mismatch, is := errors.AsType[*oidc.IssuerMismatchError](err); is {
@@ -93,9 +97,10 @@ func (p *Provider) discover(ctx context.Context) (*discovery, error) {
 		return nil, redact(fmt.Errorf("cannot read the configuration of the provider at --oidc-issuer %s: %w", p.opts.Issuer, err))
 	}
 	d := &discovery{Provider: provider, keysURL: listed.KeysURL, methods: listed.Methods, expires: time.Now().Add(discoveryLifetime)}
+	d.scopes = chooseScopes(p.opts, listed.Scopes)
 	d.oauth = oauth2.Config{
 		ClientID: p.opts.ClientID, ClientSecret: p.opts.ClientSecret, Endpoint: provider.Endpoint(),
-		RedirectURL: p.opts.RedirectURL, Scopes: p.opts.Scopes,
+		RedirectURL: p.opts.RedirectURL, Scopes: d.scopes.requested,
 	}
 	p.cached.Store(d)
 	return d, nil
@@ -174,7 +179,7 @@ func (p *Provider) Identify(ctx context.Context, code, nonce, verifier string, s
 	if err != nil {
 		return signon.Identity{}, redact(err, p.opts.ClientSecret, idToken, token.AccessToken)
 	}
-	id, err := user.identity(p.opts)
+	id, err := user.identity(p.opts, d.scopes)
 	if err == nil && !id.External { // The ID token may have a shorter list, which hides that of the userinfo endpoint.
 		id.External, _ = info.isExternal(p.opts.External)
 	}
@@ -237,7 +242,7 @@ func (p *Provider) addUserInfo(ctx context.Context, d *discovery, token *oauth2.
 	if err == nil {
 		return more, user.merge(more)
 	}
-	for _, rule := range slices.Concat(p.opts.Allow, p.opts.Operator, p.opts.External) {
+	for _, rule := range p.opts.rules() {
 		needed := []string{rule.Claim}
 		// Without the verification, an operator would lose the role.
 		if rule.Claim == "email" && slices.Contains(p.opts.Operator, rule) && matchesEmail(user.text("email"), rule.Value) {
@@ -280,6 +285,25 @@ func (p *Provider) Check(ctx context.Context) (warning, err error) {
 		}
 	}
 	return nil, redact(p.explainExchange(err), p.opts.ClientSecret)
+}
+
+// ScopeWarnings describes each scope that a rule needs, and that Options.Scopes omits.
+func (p *Provider) ScopeWarnings(ctx context.Context) (warnings []string, err error) {
+	d, err := p.discover(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, rule := range p.opts.rules() {
+		warning := fmt.Sprintf("--oidc-scopes omits %q, so the provider may send no claim %q", rule.scope(), rule.Claim)
+		if slices.ContainsFunc(p.opts.External, func(external Rule) bool { return external.Claim == rule.Claim }) {
+			warning += ", and a new account without that claim is external"
+		}
+		warning += "; add the scope, or remove the flag"
+		if d.scopes.omits(rule) && !slices.Contains(warnings, warning) {
+			warnings = append(warnings, warning)
+		}
+	}
+	return warnings, nil
 }
 
 func (p *Provider) checkKeys(ctx context.Context, address string) error {

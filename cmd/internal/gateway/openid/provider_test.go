@@ -184,7 +184,7 @@ func TestWithheldGroupsLeaveTheRoleUnchanged(t *testing.T) {
 		if err := json.Unmarshal([]byte(token), &user); err != nil {
 			t.Fatal(err)
 		}
-		if id, err := user.identity(Options{Operator: []Rule{{"groups", "admins"}}}); err != nil || id.Role != want {
+		if id, err := user.identity(Options{Operator: []Rule{{"groups", "admins"}}}, scopes{}); err != nil || id.Role != want {
 			t.Errorf("%s: got %q, %v; want the role %q", token, id.Role, err, want)
 		}
 	}
@@ -206,7 +206,7 @@ func TestExternalRulesFailClosed(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := "member"
-		if id, err := user.identity(opts); err != nil {
+		if id, err := user.identity(opts, scopes{}); err != nil {
 			got = "rejected"
 		} else if id.External {
 			got = "external"
@@ -251,7 +251,7 @@ func FuzzClaims(f *testing.F) {
 		if err != nil || json.Unmarshal([]byte(token), &user) != nil {
 			return
 		}
-		if id, err := user.identity(Options{Issuer: "i", Allow: []Rule{rule}}); err == nil && (id.Subject == "" || user.check(rule) != nil) {
+		if id, err := user.identity(Options{Issuer: "i", Allow: []Rule{rule}}, scopes{}); err == nil && (id.Subject == "" || user.check(rule) != nil) {
 			t.Errorf("admitted %+v", id)
 		}
 	})

@@ -26,7 +26,7 @@ function newProvider() {
 	const created = new Provider(issuer, {
 		clients: [{client_id: 'px', client_secret: clientSecret, redirect_uris: [redirectURL]}],
 		jwks: {keys: [{...key, kid: randomUUID()}]},
-		claims: {email: ['email', 'email_verified'], profile: ['name', 'preferred_username', 'groups']},
+		claims: {email: ['email', 'email_verified'], profile: ['name', 'preferred_username'], groups: ['groups']},
 		cookies: {keys: ['test']},
 		features: {devInteractions: {enabled: false}},
 		pkce: {required: () => true},
