@@ -95,6 +95,9 @@ func TestImportsFollowArchitecture(t *testing.T) {
 			if (pkg == "comms/wsconn" || pkg == "cmd/internal/gateway/botapi") && strings.HasPrefix(imported, "github.com/coder/websocket") {
 				continue // The library has two owners: client/web for pages, and this package for the protocol.
 			}
+			if pkg == "shard/roomlog/sqlitelog" && strings.HasPrefix(imported, "github.com/cespare/xxhash") {
+				continue // The library has two owners: membership for partitions, and this package for checksums.
+			}
 			for library, folder := range owner {
 				if strings.HasPrefix(imported, library) && pkg != folder && !(strings.Contains(library, "nats-io") && slices.Contains(server, pkg)) && !strings.HasPrefix(pkg, folder+"/") {
 					t.Errorf("%s imports %s, which %s owns", pkg, library, folder)

@@ -14,7 +14,7 @@ import (
 const damageRemedy = "check the disk; stop px and restore the partition's file from a copy, or save the readable records " +
 	"with px export and restore that export (see px help troubleshooting)"
 
-// zeroedText marks a zeroed sector within a long text, which SQLite does not notice. Users cannot send this character.
+// zeroedText marks a zeroed sector within a long text, for records without a checksum. Users cannot send this character.
 const zeroedText = "\x00\x00\x00\x00\x00\x00\x00\x00"
 
 // pageQuery selects a page of a room's records: the oldest or the newest with sequences between from and to.
@@ -127,6 +127,9 @@ func (l *Log) scrubPartition(ctx context.Context, c *scrubCursor, deadline time.
 				return true
 			}
 			c.room, c.next = rooms[0].Name, 1
+			if _, err := l.Creation(ctx, c.partition, c.room); err != nil {
+				return true
+			}
 		}
 		page, err := l.Read(ctx, c.partition, c.room, c.next, scrubRecords, 1<<20)
 		if err != nil {

@@ -35,8 +35,9 @@
 //
 // # Damage
 //
-// Reads fail if a page of records has a gap, and the health check reads all records once
-// a day: see damage.go. Records have no checksum, so a flipped bit in a text is not found.
+// Reads fail if a page of records has a gap, or a record does not match its checksum, and
+// the health check reads all records once a day: see damage.go and checksum.go. The tables
+// of rooms and settings have no checksums.
 //
 // # Erasure
 //

@@ -64,7 +64,7 @@ func (w *writer) firstRecordFrom(room int64, from uint64) (r roomlog.Record, fou
 	}
 	if found {
 		r.Seq, r.Content = uint64(s.Int(0)&maxSeq), strings.Clone(s.Text(2))
-		r.Kind, r.Own = decodeKindAndAuth(s.Int(1))
+		r.Kind, r.Own = decodeKind(s.Int(1))
 	}
 	return r, found, errors.Join(err, s.Close())
 }
@@ -193,15 +193,16 @@ func deleteClosedRoomText(ctx context.Context, conn *sql.Conn, room int64) error
 		return err
 	}
 	deleted := roomlog.Record{Kind: roomlog.KindMessage}.WithoutText()
+	deletedKind := encodeKind(&deleted, 0) &^ headerBits
 	first, last := room<<roomShift, room<<roomShift|maxSeq
 	for _, step := range []struct {
 		query string
 		args  []any
 	}{
-		{"UPDATE records SET content = '' WHERE key = ?", []any{first}}, // the creation record
+		{"UPDATE records SET kind = kind & ?, content = '' WHERE key = ?", []any{^contentSumBits, first}}, // the creation record
 		{
 			"UPDATE records SET kind = kind & ? | ?, content = ? WHERE key BETWEEN ? AND ? AND (kind & ? NOT IN (?, ?) OR ? AND instr(content, ?) = 0)",
-			[]any{authenticatedBit, deleted.Kind, deleted.Content, first + 1, last, authenticatedBit - 1, roomlog.KindSet, roomlog.KindName, comms.IsPersonal(name), `"key":"` + comms.FactClosed + `"`},
+			[]any{headerBits, deletedKind, deleted.Content, first + 1, last, kindBits, roomlog.KindSet, roomlog.KindName, comms.IsPersonal(name), `"key":"` + comms.FactClosed + `"`},
 		},
 		{"DELETE FROM facts WHERE room = ? AND key <> ? AND ?", []any{room, comms.FactClosed, comms.IsPersonal(name)}},
 		{"UPDATE rooms SET description = '' WHERE id = ?", []any{room}},

@@ -81,19 +81,29 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 			return err
 		}
 		info = read[0]
-		var key int64
-		err = db.QueryRowContext(ctx, "SELECT key, epoch FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT 1", id<<roomShift, id<<roomShift|maxSeq).Scan(&key, &at.Epoch)
-		at.Seq = uint64(key & maxSeq)
-		if errors.Is(err, sql.ErrNoRows) { // Even an empty room has its creation record.
-			return fmt.Errorf("%w: the newest record of room %s is unreadable", roomlog.ErrDamaged, room)
-		}
-		return markUnscannable(err)
+		at, err = newestPosition(ctx, db, id, room)
+		return err
 	})
 	l.damage.Observe(partition, err, func(ctx context.Context) error {
 		_, _, err := l.Head(ctx, partition, room)
 		return err
 	})
 	return at, info, err
+}
+
+// newestPosition returns the verified position of a room's newest record. It does not read that record's content.
+func newestPosition(ctx context.Context, db *sql.DB, roomID int64, room string) (roomlog.Position, error) {
+	const query = "SELECT key, epoch, kind, user, id, time FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT 1"
+	r := roomlog.Record{Room: room}
+	var key, kind int64
+	err := db.QueryRowContext(ctx, query, roomID<<roomShift, roomID<<roomShift|maxSeq).Scan(&key, &r.Epoch, &kind, &r.User, &r.ID, &r.Time)
+	r.Seq = uint64(key & maxSeq)
+	r.Kind, r.Own = decodeKind(kind)
+	isAltered := err == nil && !isIntact(&r, kind&^contentSumBits)
+	if isAltered || errors.Is(err, sql.ErrNoRows) { // Even an empty room has its creation record.
+		return roomlog.Position{}, fmt.Errorf("%w: the newest record of room %s is unreadable", roomlog.ErrDamaged, room)
+	}
+	return roomlog.Position{Seq: r.Seq, Epoch: r.Epoch}, markUnscannable(err)
 }
 
 // Creation returns the record that created a room.
@@ -166,10 +176,10 @@ func (q pageQuery) run(ctx context.Context, db *sql.DB, roomID int64) (records [
 			return nil, false, markUnscannable(err)
 		}
 		r.Seq = uint64(key & maxSeq)
-		if strings.Contains(r.Content, zeroedText) {
+		r.Kind, r.Own = decodeKind(kind)
+		if !isIntact(&r, kind) || strings.Contains(r.Content, zeroedText) {
 			return nil, false, &roomlog.GapError{Room: q.room, From: r.Seq, To: r.Seq}
 		}
-		r.Kind, r.Own = decodeKindAndAuth(kind)
 		size += len(r.Content)
 		records = append(records, r)
 	}

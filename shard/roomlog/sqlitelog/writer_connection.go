@@ -87,25 +87,8 @@ func (w *writer) insertRecord(room int64, epoch uint64, r *roomlog.Record) error
 func runWithRecord(s *direct.Stmt, room int64, epoch uint64, r *roomlog.Record) error {
 	err := s.Reserve(len(r.User) + len(r.ID) + len(r.Content))
 	return runBound(s, err,
-		s.BindInt(1, room<<roomShift|int64(r.Seq)), s.BindInt(2, int64(epoch)), s.BindInt(3, encodeKindAndAuth(r)),
+		s.BindInt(1, room<<roomShift|int64(r.Seq)), s.BindInt(2, int64(epoch)), s.BindInt(3, encodeKind(r, epoch)),
 		s.BindText(4, r.User), s.BindText(5, r.ID), s.BindInt(6, r.Time), s.BindText(7, r.Content))
-}
-
-// authenticatedBit is set in the kind column if the author was authenticated (Record.Own). A separate column would require
-// migrating the files of the first release.
-const authenticatedBit = 1 << 8
-
-// encodeKindAndAuth encodes a record's kind, and whether its author was authenticated, for the kind column.
-func encodeKindAndAuth(r *roomlog.Record) int64 {
-	if r.Own {
-		return int64(r.Kind) | authenticatedBit
-	}
-	return int64(r.Kind)
-}
-
-// decodeKindAndAuth is the inverse of encodeKindAndAuth.
-func decodeKindAndAuth(column int64) (kind roomlog.Kind, authenticated bool) {
-	return roomlog.Kind(column &^ authenticatedBit), column&authenticatedBit != 0
 }
 
 // roomID returns a room's ID, or 0 if the room does not exist.
