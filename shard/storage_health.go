@@ -28,6 +28,7 @@ const (
 const (
 	probeStore  = "store"        // faults found by the storage health check
 	probeDamage = "store damage" // reads have found damage
+	probeRisks  = "store risks"  // storage is not known to be durable
 	probeSlow   = "store slow"   // the storage health check is slow
 	probeUse    = "store use"    // storage operations are failing
 	probeErase  = "erasure"      // erasure is overdue
@@ -44,6 +45,7 @@ func (s *Server) watchStore(ctx context.Context) {
 		s.storeHealth.Store(&found)
 		s.opts.Health.Set(probeStore, found.Faults...)
 		s.opts.Health.Set(probeDamage, found.Damage...)
+		s.opts.Health.Set(probeRisks, found.Risks...)
 		var failing []comms.Fault
 		if len(found.Faults) > 0 {
 			healthySince = time.Time{}

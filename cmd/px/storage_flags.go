@@ -22,7 +22,7 @@ func storeFlags() []cli.Flag {
 	return slices.Concat(cmdline.Group("Storage",
 		cmdline.StringFlag("store", "", "`URL` of the external NATS servers that store the rooms, in the form nats://host[,host...] (default: rooms are stored in the data directory)"),
 		cmdline.StringFlag("cluster", membership.DefaultCluster, "`NAME` of the px cluster; clusters that share the same NATS account must have different names"),
-		cmdline.StringFlag("sync", "normal", "durability `MODE`, \"normal\" or \"full\". With \"normal\", acknowledged messages survive a crash of px. With \"full\", they also survive a power failure"),
+		cmdline.StringFlag("sync", roomlog.SyncFull, "durability `MODE`, \"full\" or \"normal\". With \"full\", acknowledged messages survive a power failure. With \"normal\", they survive only a crash of px"),
 		cmdline.BoolFlag("local-disk", "skip the check that rejects a data directory on a network file system. Use this flag if px mistakes a local disk for a network file system, as happens in the gVisor sandbox"),
 	), natsFlags(), s3Flags())
 }
@@ -39,8 +39,8 @@ func natsFlags() []cli.Flag {
 		file("nats-ca", "NATS_CA", "`FILE` with the CA certificates that px uses to verify the NATS servers' TLS certificates"),
 		file("nats-cert", "NATS_CERT", "`FILE` with the TLS client certificate that px presents to the NATS servers"),
 		file("nats-key", "NATS_KEY", "`FILE` with the private key for the certificate in --nats-cert"),
-		&cli.IntFlag{Name: "nats-replicas", Usage: "keep `N` replicas of each JetStream stream. px never reduces the number of replicas of an existing stream", DefaultText: "3 if --store lists at least three hosts, otherwise 1", EnvVars: []string{cmdline.EnvName("nats-replicas")}},
-		&cli.StringSliceFlag{Name: "nats-monitor", Usage: "monitoring `URL` of a NATS server (http://host:8222); repeat the flag for each server. With --sync full, px uses this URL to verify that the server syncs every write to disk", EnvVars: []string{cmdline.EnvName("nats-monitor")}},
+		&cli.IntFlag{Name: "nats-replicas", Usage: "keep `N` replicas of each JetStream stream. px never reduces the number of replicas of an existing stream", DefaultText: "3 on a NATS cluster, 1 on a single server", EnvVars: []string{cmdline.EnvName("nats-replicas")}},
+		&cli.StringSliceFlag{Name: "nats-monitor", Usage: "monitoring `URL` of a NATS server (http://host:8222); repeat the flag for each server. px uses this URL to verify that the server syncs every write to disk, unless you set --sync normal", EnvVars: []string{cmdline.EnvName("nats-monitor")}},
 		cmdline.BoolFlag("nats-tls-first", "start the TLS handshake as soon as px connects to a NATS server. Use this flag if the NATS servers are configured with \"handshake_first\""),
 		cmdline.StringFlag("nats-inbox-prefix", "", "receive NATS replies on subjects that begin with `PREFIX` instead of _INBOX. Use this flag if px's NATS user may subscribe only to its own inbox subjects"),
 		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that stores the rooms. Use this flag if the NATS servers in --store, such as leaf nodes, are outside that domain"),

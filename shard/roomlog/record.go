@@ -43,8 +43,8 @@ func (r *Record) Words() string {
 	return r.Content
 }
 
-// NeedsSync reports whether the record's transaction must be synced to disk. Rooms, permissions, accounts and deletions
-// must survive a power failure.
+// NeedsSync reports whether the record's transaction must be synced to disk even with SyncNormal. Rooms, permissions,
+// accounts and deletions must survive a power failure.
 func (r *Record) NeedsSync() bool {
 	return r.Kind == KindCreated || r.Kind == KindSet || r.Kind == KindName || r.Kind == KindChanged
 }

@@ -83,8 +83,8 @@ type Owners interface {
 // Writer is the part of a Log with which a partition's owner stores and removes records.
 type Writer interface {
 	// Append atomically stores records if the partition is held under epoch. The caller assigns the sequences. A
-	// KindCreated record creates its room. Records of KindCreated, KindSet, KindName and KindChanged are synced to
-	// disk before Append returns, unless IsReactionOnly is true for them.
+	// KindCreated record creates its room. The records are synced to disk before Append returns. With SyncNormal,
+	// that applies only if Record.NeedsSync is true for one of them, and IsReactionOnly is false.
 	//
 	// A KindChanged record with an existing sequence replaces that record. Its other fields, including Epoch, must be
 	// those of the replaced record, and the same call must add a new record to the room. Only a copy to a log that

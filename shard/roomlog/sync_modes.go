@@ -8,12 +8,12 @@ const (
 	SyncFull   = "full"   // also survives a power failure
 )
 
-// ParseSync parses the value of the --sync flag; "" means SyncNormal.
+// ParseSync parses the value of the --sync flag; "" means SyncFull.
 func ParseSync(s string) (string, error) {
 	switch s {
-	case "", SyncNormal:
+	case SyncNormal:
 		return SyncNormal, nil
-	case SyncFull:
+	case "", SyncFull:
 		return SyncFull, nil
 	}
 	return "", fmt.Errorf("use %s or %s", SyncNormal, SyncFull)

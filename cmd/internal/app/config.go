@@ -86,7 +86,7 @@ type Config struct {
 
 	PushDelay time.Duration // how long a message stays unread before it is pushed; 0: DefaultPushDelay
 
-	Sync         string // when storage flushes writes to disk; empty: roomlog.SyncNormal
+	Sync         string // when storage flushes writes to disk; empty: roomlog.SyncFull
 	NoFenceKill  bool   // never kill a frozen shard process
 	ShardsOnly   bool   // this process runs only shards
 	Logger       *slog.Logger
@@ -137,7 +137,7 @@ type NATS struct {
 	Creds, NKey   string   // credential files
 	CA, Cert, Key string   // TLS files
 	Replicas      int      // copies of each JetStream stream; 0: 3 with three or more hosts, else 1
-	Monitor       []string // the servers' monitoring URLs, required when Config.Sync is roomlog.SyncFull
+	Monitor       []string // the servers' monitoring URLs, with which px verifies roomlog.SyncFull
 	Existing      bool     // fail if the storage does not exist yet, instead of creating it
 
 	TLSFirst    bool   // perform the TLS handshake before the server's greeting

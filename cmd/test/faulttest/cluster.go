@@ -235,6 +235,9 @@ func (c *Cluster) spawn(kind, name, failpoint string, more ...string) (*Process,
 	}
 	cmd := exec.Command(c.opts.Binary, slices.Concat(args, c.opts.Args, where.Args, more)...)
 	cmd.Env = append(os.Environ(), env)
+	if c.opts.NATS != nil { // The tests' NATS servers do not sync.
+		cmd.Env = append(cmd.Env, "PX_SYNC=normal")
+	}
 	opts := child.Options{Name: name, Log: p.Log, Start: where.Start}
 	if kind == "up" {
 		opts.Ready = "ready router" // px up prints a line per node, the router's last

@@ -59,6 +59,7 @@ func pxInHome(home string, args ...string) (out string, code int) {
 func runCommand(cmd *exec.Cmd) (stdout, stderr string, code int) {
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
+	acceptUnsyncedNATS(cmd)
 	err := cmd.Run()
 	code = cmd.ProcessState.ExitCode()
 	if err != nil && code < 0 {

@@ -59,6 +59,7 @@ func TestLongPartialImportIsNotServed(t *testing.T) {
 				return append(append([]string{command}, where...), more...)
 			}
 			killed := exec.Command(pxBinary(), on("import", "-")...)
+			acceptUnsyncedNATS(killed)
 			in, err := killed.StdinPipe()
 			if err != nil {
 				t.Fatal(err)

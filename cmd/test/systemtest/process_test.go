@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -93,11 +94,20 @@ func spawn(t testing.TB, cmd *exec.Cmd) (p *process, line <-chan string, err err
 func startProcess(cmd *exec.Cmd) (p *process, line <-chan string, err error) {
 	p = &process{cmd: cmd}
 	cmd.Stderr = &p.stderr
+	acceptUnsyncedNATS(cmd)
 	if p.child, err = child.Start(cmd, child.Options{Name: cmd.Path}); err != nil {
 		return p, nil, err
 	}
 	p.exited = p.child.Ended()
 	return p, p.child.Ready(), nil
+}
+
+// acceptUnsyncedNATS sets PX_SYNC=normal for a command that uses external NATS, because the tests' servers do not sync.
+// Tests of that check pass --sync full.
+func acceptUnsyncedNATS(cmd *exec.Cmd) {
+	if slices.ContainsFunc(append(cmd.Environ(), cmd.Args...), func(s string) bool { return strings.Contains(s, "nats://") }) {
+		cmd.Env = append(cmd.Environ(), "PX_SYNC=normal")
+	}
 }
 
 // logFailure prints the process's log if the test has failed.

@@ -37,7 +37,8 @@ func startTraceStore(t *testing.T, onNATS bool, export string) *traceStore {
 		s.storage, s.dir = append(s.storage, "--store", server.URL()), server.Config.Dir
 		s.open = func() (roomlog.Log, error) {
 			return jetstreamlog.Open(jetstreamlog.Options{
-				URL: server.URL(), Cluster: "px", Partitions: membership.Partitions,
+				Sync: roomlog.SyncNormal,
+				URL:  server.URL(), Cluster: "px", Partitions: membership.Partitions,
 				TimeoutFactor: natstest.TimeoutFactor,
 			})
 		}

@@ -15,7 +15,7 @@ func TestUpWaitsForNATS(t *testing.T) {
 	term := newTerminal(t)
 	server := natstest.Start(t, natstest.Config{})
 	server.Stop()
-	w := term.open("ada", 80, 24, pxBinary()+" up --shards 1 --user ada --store "+server.URL()+" --data "+t.TempDir()+" --listen 127.0.0.1:0 --http '' --gossip 127.0.0.1:0; read line")
+	w := term.open("ada", 80, 24, pxBinary()+" up --sync normal --shards 1 --user ada --store "+server.URL()+" --data "+t.TempDir()+" --listen 127.0.0.1:0 --http '' --gossip 127.0.0.1:0; read line")
 	w.seeText("px: waiting for storage at " + server.URL())
 	sleep(t.Context(), 4*time.Second)
 	server.Start(t)

@@ -72,7 +72,8 @@ func testDeletedUserIsErasedFromAllFiles(t *testing.T, byShards bool) {
 		if !byShards {
 			eraseFiles(t, []*process{shard, router}, func() (roomlog.Log, error) {
 				return jetstreamlog.Open(jetstreamlog.Options{
-					URL: a.log, Cluster: "px", Partitions: membership.Partitions,
+					Sync: roomlog.SyncNormal,
+					URL:  a.log, Cluster: "px", Partitions: membership.Partitions,
 					TimeoutFactor: natstest.TimeoutFactor,
 				})
 			})

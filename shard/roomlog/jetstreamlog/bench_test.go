@@ -21,7 +21,7 @@ func BenchmarkAppend(b *testing.B) {
 		b.Run(fmt.Sprintf("servers=%d", n), func(b *testing.B) {
 			servers := natstest.StartCluster(b, n)
 			roomlogtest.BenchmarkAppend(b, func(b *testing.B) roomlog.Log {
-				l, err := Open(Options{URL: natstest.URLs(servers), Cluster: fmt.Sprintf("b%d", clusterCount.Add(1)), Partitions: 1})
+				l, err := openUnsynced(Options{URL: natstest.URLs(servers), Cluster: fmt.Sprintf("b%d", clusterCount.Add(1)), Partitions: 1})
 				if err != nil {
 					b.Fatal(err)
 				}

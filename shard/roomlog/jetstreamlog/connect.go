@@ -23,10 +23,10 @@ type Options struct {
 	URL        string   // nats://host[:port][,host...], nearest first; also tls://, ws:// (with a path) and user:password@
 	Cluster    string   // prefix of stream names and subjects; letters, digits, '-' and '_'
 	Partitions int      // fixed for the lifetime of the cluster
-	Replicas   int      // replicas per stream; 0 means 3 for three or more hosts, else 1, and accepts existing streams with more
+	Replicas   int      // replicas per stream; 0 means 3 on a NATS cluster, else 1, and accepts existing streams with any number
 	Existing   bool     // fail instead of creating the log, and accept any number of replicas
 	Imports    bool     // open the log for an import; see roomlog.Importing
-	Sync       string   // empty means roomlog.SyncNormal; SyncFull rejects servers that do not sync every write
+	Sync       string   // empty means roomlog.SyncFull, which creates no stream unless all servers sync every write
 	Monitor    []string // monitoring URLs of all servers (http://host:8222), for roomlog.SyncFull
 
 	Creds string // credentials file (JWT and key)
@@ -87,10 +87,7 @@ func (o *Options) applyDefaults() ([]string, error) {
 		return nil, fmt.Errorf("--nats-domain %q is not valid: use the domain that is set in the jetstream block of the NATS servers' configuration", o.Domain)
 	}
 	if o.Replicas == 0 {
-		o.replicasNotGiven, o.Replicas = true, 1
-		if len(urls) >= 3 {
-			o.Replicas = 3
-		}
+		o.replicasNotGiven, o.Replicas = true, 3
 	}
 	if o.Replicas < 1 || o.Replicas > 5 {
 		return nil, fmt.Errorf("--nats-replicas %d is out of range: use 1, 3 or 5", o.Replicas)
@@ -98,11 +95,9 @@ func (o *Options) applyDefaults() ([]string, error) {
 	return urls, nil
 }
 
-// acceptsReplicas reports whether existing streams are acceptable with the given number of replicas, even if it
-// differs from o.Replicas. With o.Existing or o.Embedded, any number is accepted. If the operator chose no number, one above the
-// default is accepted.
-func (o Options) acceptsReplicas(replicas int) bool {
-	return o.Existing || o.Embedded != nil || o.replicasNotGiven && replicas > o.Replicas
+// acceptsAnyReplicas reports whether existing streams may have another number of replicas than o.Replicas.
+func (o Options) acceptsAnyReplicas() bool {
+	return o.Existing || o.Embedded != nil || o.replicasNotGiven
 }
 
 // validToken reports whether s is valid both as a subject token and as a stream name.

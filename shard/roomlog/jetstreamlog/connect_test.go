@@ -84,7 +84,7 @@ func TestOpenRetriesAfterHandshakeTimeout(t *testing.T) {
 	retryIfStalled(3*time.Second, func() { // enough for two attempts
 		late.Store(true)
 		var l *Log
-		if l, err = Open(Options{URL: "nats://" + ln.Addr().String(), Cluster: "px", Partitions: 1}); err == nil {
+		if l, err = openUnsynced(Options{URL: "nats://" + ln.Addr().String(), Cluster: "px", Partitions: 1}); err == nil {
 			l.Close()
 		}
 	})
@@ -100,7 +100,7 @@ func TestOpenWaitsForServerToStart(t *testing.T) {
 	s.Stop()
 	opened := make(chan error, 1)
 	go func() {
-		l, err := Open(Options{URL: s.URL(), Cluster: "px", Partitions: 1})
+		l, err := openUnsynced(Options{URL: s.URL(), Cluster: "px", Partitions: 1})
 		if err == nil {
 			err = l.Close()
 		}

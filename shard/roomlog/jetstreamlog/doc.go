@@ -98,6 +98,7 @@
 // to disk every 2 minutes unless configured with sync_interval: always, so a
 // simultaneous power failure of a majority can lose the newest acknowledged writes.
 // The owner detects that on its next append (ErrLostTail), and clients receive
-// history_cut. Options.Sync "full" requires every server to sync every write, and
-// verifies that on their monitoring ports.
+// history_cut. Unless Options.Sync is "normal", px therefore verifies that setting on
+// the servers' monitoring ports. Without it, px creates no streams, and reports a fault
+// for existing ones.
 package jetstreamlog

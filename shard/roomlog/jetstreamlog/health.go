@@ -35,6 +35,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 			What: "px cannot connect to any NATS server", Remedy: "start the NATS servers or fix the network; px reconnects automatically",
 		}}}
 	}
+	h.Risks = l.syncFaults()
 	streams := []string{registryStream(l.cluster)}
 	if l.embedded != nil {
 		streams = append(streams, l.fileStore().stream)

@@ -43,7 +43,7 @@ func benchmarkHeartbeat(b *testing.B, beat func(l *Log, boot string) error) {
 	boot := func(i int) string { return fmt.Sprintf("1700000000000-%08x", i) }
 	for _, members := range []int{50, 200, 1000} {
 		b.Run(fmt.Sprint(members), func(b *testing.B) {
-			l, err := Open(Options{URL: natstest.URLs(servers), Cluster: fmt.Sprintf("b%d", clusterCount.Add(1)), Partitions: 1})
+			l, err := openUnsynced(Options{URL: natstest.URLs(servers), Cluster: fmt.Sprintf("b%d", clusterCount.Add(1)), Partitions: 1})
 			if err != nil {
 				b.Fatal(err)
 			}

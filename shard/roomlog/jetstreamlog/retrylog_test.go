@@ -1,6 +1,7 @@
 package jetstreamlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"testing"
@@ -36,11 +37,17 @@ func mustOpen(t testing.TB, o Options) retryLog {
 	return l
 }
 
+// openUnsynced opens a log on test servers, which do not sync, unless o has a sync mode.
+func openUnsynced(o Options) (*Log, error) {
+	o.Sync = cmp.Or(o.Sync, roomlog.SyncNormal)
+	return Open(o)
+}
+
 // openWithRetry opens a log. It retries, because this process may stall until Open times out.
 func openWithRetry(o Options) (retryLog, error) {
-	l, err := Open(o)
+	l, err := openUnsynced(o)
 	for tries := 1; err != nil && tries < 5; tries++ {
-		l, err = Open(o)
+		l, err = openUnsynced(o)
 	}
 	return retryLog{l}, err
 }

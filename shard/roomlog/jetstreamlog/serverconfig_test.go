@@ -131,10 +131,10 @@ func TestMinimalPermissionsWithInboxPrefix(t *testing.T) {
 	exerciseLog(t, Options{URL: at, InboxPrefix: "_INBOX_px"})
 	exerciseLog(t, Options{URL: at, InboxPrefix: "_INBOX_px."}) // with the dot, as in the permission
 	began := time.Now()
-	if _, err := Open(Options{URL: at, Cluster: "px", Partitions: 9}); err == nil || !strings.Contains(err.Error(), "--nats-inbox-prefix") || !strings.Contains(err.Error(), "_INBOX.") {
+	if _, err := openUnsynced(Options{URL: at, Cluster: "px", Partitions: 9}); err == nil || !strings.Contains(err.Error(), "--nats-inbox-prefix") || !strings.Contains(err.Error(), "_INBOX.") {
 		t.Errorf("without the prefix: %v", err)
 	}
-	if _, err := Open(Options{URL: at, Cluster: "px", Partitions: 9, InboxPrefix: "_INBOX_px.*"}); err == nil || !strings.Contains(err.Error(), "wildcards") {
+	if _, err := openUnsynced(Options{URL: at, Cluster: "px", Partitions: 9, InboxPrefix: "_INBOX_px.*"}); err == nil || !strings.Contains(err.Error(), "wildcards") {
 		t.Errorf("a prefix with a wildcard: %v", err)
 	}
 	if took := time.Since(began); took > openTimeout/2 {
@@ -218,7 +218,7 @@ func TestAccountThatRequiresStreamSize(t *testing.T) {
 		{"90MB", "not enough space for stream px-records-"}, // must be last, because it creates some streams
 	} {
 		o.StreamSize = c.size
-		if _, err := Open(o); err == nil || !strings.Contains(err.Error(), c.says) {
+		if _, err := openUnsynced(o); err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("size %q: %v; want %q", c.size, err, c.says)
 		}
 	}
@@ -241,11 +241,11 @@ func TestTLSHandshakeFirst(t *testing.T) {
 	s := natstest.Start(t, natstest.Config{Conf: fmt.Sprintf("tls { cert_file: %q, key_file: %q, handshake_first: true }", cert, key)})
 	at := strings.Replace(s.URL(), "nats://", "tls://", 1)
 	exerciseLog(t, Options{URL: at, CA: cert, TLSFirst: true})
-	if _, err := Open(Options{URL: at, CA: cert, Cluster: "px", Partitions: 9}); err == nil || !strings.Contains(err.Error(), "--nats-tls-first") {
+	if _, err := openUnsynced(Options{URL: at, CA: cert, Cluster: "px", Partitions: 9}); err == nil || !strings.Contains(err.Error(), "--nats-tls-first") {
 		t.Errorf("without the flag: %v", err)
 	}
 	greets := natstest.Start(t, natstest.Config{TLSCert: cert, TLSKey: key})
-	if _, err := Open(Options{URL: greets.URL(), CA: cert, Cluster: "px", Partitions: 9, TLSFirst: true}); err == nil || !strings.Contains(err.Error(), "omit --nats-tls-first") {
+	if _, err := openUnsynced(Options{URL: greets.URL(), CA: cert, Cluster: "px", Partitions: 9, TLSFirst: true}); err == nil || !strings.Contains(err.Error(), "omit --nats-tls-first") {
 		t.Errorf("a server that greets first: %v", err)
 	}
 }
@@ -259,16 +259,16 @@ leafnodes { host: 127.0.0.1, port: %d }`, port)})
 	exerciseLog(t, Options{URL: hub.URL(), Domain: "hub"})
 	leaf := natstest.Start(t, natstest.Config{Name: "leaf", Conf: fmt.Sprintf(`jetstream { domain: leaf }
 leafnodes { remotes: [{url: "nats://127.0.0.1:%d"}] }`, port)})
-	l, err := Open(Options{URL: leaf.URL(), Cluster: "px", Partitions: 9, Domain: "hub", Existing: true})
+	l, err := openUnsynced(Options{URL: leaf.URL(), Cluster: "px", Partitions: 9, Domain: "hub", Existing: true})
 	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); { // until the leaf has connected to the hub
-		l, err = Open(Options{URL: leaf.URL(), Cluster: "px", Partitions: 9, Domain: "hub", Existing: true})
+		l, err = openUnsynced(Options{URL: leaf.URL(), Cluster: "px", Partitions: 9, Domain: "hub", Existing: true})
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	l.Close()
 	exerciseLog(t, Options{URL: leaf.URL(), Domain: "hub"})
-	if _, err := Open(Options{URL: hub.URL(), Cluster: "px", Partitions: 9, Domain: "a.b"}); err == nil || !strings.Contains(err.Error(), "--nats-domain") {
+	if _, err := openUnsynced(Options{URL: hub.URL(), Cluster: "px", Partitions: 9, Domain: "a.b"}); err == nil || !strings.Contains(err.Error(), "--nats-domain") {
 		t.Errorf("invalid domain: %v", err)
 	}
 }
@@ -333,7 +333,7 @@ func TestOldServerAnywhereInClusterIsRejected(t *testing.T) {
 	open := func(o Options) (err error) {
 		retryIfStalled(versionCheckTimeout, func() {
 			var l *Log
-			if l, err = Open(o); err == nil {
+			if l, err = openUnsynced(o); err == nil {
 				l.Close()
 			}
 		})

@@ -58,9 +58,7 @@ func DataStreams(cluster string) (names []string) {
 
 // ensureStreams creates or checks all streams and reads the log's identity.
 func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
-	if err := checkServersSyncAlways(opts); err != nil {
-		return err
-	}
+	l.syncing.verify(ctx)
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	var random [12]byte
@@ -94,7 +92,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	meta[metaIdentity], l.predatesFiles = l.identity, info.Metadata[metaUploads] == ""
 	version, err := strconv.Atoi(info.Metadata[metaSchema])
 	l.hasVersion4.Store(err == nil && isVersion4(version))
-	if opts.acceptsReplicas(info.Replicas) { // create missing streams with as many replicas as the existing ones
+	if opts.acceptsAnyReplicas() { // create missing streams with as many replicas as the existing ones
 		opts.Replicas = info.Replicas
 	}
 	for k := range recordStreams {
@@ -133,6 +131,10 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 			cancel()
 			return want, roomlog.MissingError(fmt.Sprintf("no storage found for cluster %q: stream %s does not exist; check --cluster", l.cluster, want.Name))
 		}
+		if unverified := l.syncing.failure(); errors.Is(err, jetstream.ErrStreamNotFound) && unverified != nil {
+			cancel()
+			return want, fmt.Errorf("px creates no streams unless NATS syncs every write to disk: %w; %s", unverified, syncRemedy)
+		}
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
 			s, err = l.js.CreateStream(attempt, want)
 			if err == nil {
@@ -147,7 +149,7 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 		switch {
 		case err == nil:
 			have := s.CachedInfo().Config
-			if opts.acceptsReplicas(have.Replicas) {
+			if opts.acceptsAnyReplicas() {
 				want.Replicas = have.Replicas
 			}
 			// The metadata has the version of the stream's leader, which may not be directly reachable.
@@ -157,6 +159,9 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 			return have, l.compareConfig(have, want, opts.Imports)
 		case errors.Is(err, jetstream.ErrStreamNameAlreadyInUse):
 			continue // another process has just created it
+		case api != nil && api.ErrorCode == codeNotClustered && opts.replicasNotGiven && want.Replicas > 1:
+			want.Replicas = 1
+			continue
 		case errors.As(err, &api) && api.ErrorCode == jetstream.JSErrCodeJetStreamNotEnabledForAccount,
 			errors.As(err, &api) && api.ErrorCode == jetstream.JSErrCodeJetStreamNotEnabled:
 			return want, fmt.Errorf("JetStream is not enabled on the NATS server: start nats-server with -js or a jetstream block, and enable JetStream for px's NATS account: %w", err)
@@ -167,13 +172,22 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 		case errors.As(err, &api) && opts.streamBytes > 0 && (api.ErrorCode == codeNoStorage || api.ErrorCode == codeAccountFull || api.ErrorCode == codeServerFull):
 			return want, fmt.Errorf("not enough space for stream %s with %d replicas of %s each: lower --nats-stream-size, or raise the storage limit of the NATS account or servers (px creates %d streams of that size): %w", want.Name, want.Replicas, opts.StreamSize, recordStreams, err)
 		case errors.As(err, &api) && (api.Code < 500 || api.ErrorCode == codeNotClustered) && api.ErrorCode != codeNoPeers || ctx.Err() != nil:
-			return want, fmt.Errorf("cannot set up stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
+			return want, setupError(want, cmp.Or(answer, err))
 		}
 		waiting.Observe(err, "stream", want.Name)
 		if ctxtime.Sleep(ctx, 250*time.Millisecond) != nil {
-			return want, fmt.Errorf("cannot set up stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
+			return want, setupError(want, cmp.Or(answer, err))
 		}
 	}
+}
+
+// setupError explains why a stream can be neither read nor created.
+func setupError(want jetstream.StreamConfig, cause error) error {
+	err := fmt.Errorf("cannot set up stream %s with %d replicas: %w", want.Name, want.Replicas, cause)
+	if api, ok := errors.AsType[*jetstream.APIError](cause); ok && api.ErrorCode == codeNoPeers {
+		return fmt.Errorf("%w; start that many NATS servers, or lower --nats-replicas", err)
+	}
+	return err
 }
 
 // compareConfig returns an error that lists where a stream's configuration differs from what px requires. It ignores

@@ -22,6 +22,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"positivity-exchange/resources/testkit/testwait"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
@@ -116,7 +117,7 @@ func TestOpenReportsStreamConfigMismatch(t *testing.T) {
 		if _, err := l.js.UpdateStream(t.Context(), bad); err != nil {
 			t.Fatal(want, err)
 		}
-		if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "px-records-1") {
+		if _, err := openUnsynced(opts); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "px-records-1") {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -124,19 +125,19 @@ func TestOpenReportsStreamConfigMismatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	opts.Partitions = 4
-	if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), "px-partitions is 3, but must be 4") {
+	if _, err := openUnsynced(opts); err == nil || !strings.Contains(err.Error(), "px-partitions is 3, but must be 4") {
 		t.Errorf("other constants: %v", err)
 	}
 	opts.Replicas = 3
-	if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), "replicas is 1, but must be 3") {
+	if _, err := openUnsynced(opts); err == nil || !strings.Contains(err.Error(), "replicas is 1, but must be 3") {
 		t.Errorf("other replicas: %v", err)
 	}
 	opts.Cluster = "other"
-	if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), "with 3 replicas") {
+	if _, err := openUnsynced(opts); err == nil || !strings.Contains(err.Error(), "with 3 replicas") {
 		t.Errorf("three replicas of one server: %v", err)
 	}
 	opts.Cluster = "a.b"
-	if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), "cluster name") {
+	if _, err := openUnsynced(opts); err == nil || !strings.Contains(err.Error(), "cluster name") {
 		t.Errorf("invalid cluster name: %v", err)
 	}
 }
@@ -147,7 +148,7 @@ func TestConcurrentOpensShareIdentity(t *testing.T) {
 	var wg sync.WaitGroup
 	for i := range ids {
 		wg.Go(func() {
-			l, err := Open(Options{URL: url, Cluster: "px", Partitions: 20})
+			l, err := openUnsynced(Options{URL: url, Cluster: "px", Partitions: 20})
 			if err != nil {
 				t.Error(err)
 				return
@@ -165,7 +166,7 @@ func TestConcurrentOpensShareIdentity(t *testing.T) {
 func TestExistingOptionCreatesNoStreams(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
 	l := mustOpen(t, Options{URL: url, Cluster: "px", Partitions: 3})
-	if l, err := Open(Options{URL: url, Cluster: "pz", Partitions: 3, Existing: true}); err == nil || !strings.Contains(err.Error(), `no storage found for cluster "pz"`) {
+	if l, err := openUnsynced(Options{URL: url, Cluster: "pz", Partitions: 3, Existing: true}); err == nil || !strings.Contains(err.Error(), `no storage found for cluster "pz"`) {
 		t.Errorf("a cluster that is not there: %v, %v", l, err)
 	}
 	for name := range l.js.StreamNames(t.Context()).Name() {
@@ -176,13 +177,14 @@ func TestExistingOptionCreatesNoStreams(t *testing.T) {
 	mustOpen(t, Options{URL: url + "," + url + "," + url, Cluster: "px", Partitions: 3, Existing: true}) // three URLs, but the log has 1 replica
 }
 
-func TestSyncFullVerifiesServerSettings(t *testing.T) {
+func TestNewStreamsRequireVerifiedSyncing(t *testing.T) {
 	slow := natstest.Start(t, natstest.Config{})
 	always := natstest.Start(t, natstest.Config{SyncAlways: true})
 	open := func(url string, monitor ...string) (err error) {
+		cluster := fmt.Sprint("px", clusterCount.Add(1)) // Only new streams require the check.
 		retryIfStalled(monitorTimeout, func() {
 			var l *Log
-			if l, err = Open(Options{URL: url, Cluster: "px", Partitions: 1, Sync: "full", Monitor: monitor}); err == nil {
+			if l, err = Open(Options{URL: url, Cluster: cluster, Partitions: 1, Monitor: monitor}); err == nil {
 				l.Close()
 			}
 		})
@@ -207,6 +209,31 @@ func TestSyncFullVerifiesServerSettings(t *testing.T) {
 	}
 }
 
+func TestExistingStreamsOpenWithAFaultUntilSyncingIsVerified(t *testing.T) {
+	t.Parallel()
+	server := natstest.Start(t, natstest.Config{})
+	opts := Options{URL: server.URL(), Cluster: "px", Partitions: 1, Sync: roomlog.SyncNormal}
+	if risks := mustOpen(t, opts).Inspect(t.Context()).Risks; len(risks) > 0 {
+		t.Errorf("with --sync normal: %v", risks)
+	}
+	opts.Sync = roomlog.SyncFull
+	if risks := mustOpen(t, opts).Inspect(t.Context()).Risks; len(risks) != 1 || !strings.Contains(risks[0].What, "--nats-monitor") {
+		t.Errorf("without a monitoring URL: %v", risks)
+	}
+	opts.Monitor = []string{server.MonitorURL()}
+	l := mustOpen(t, opts)
+	if err := l.syncing.failure(); err == nil {
+		t.Error("a server that does not sync has passed the check")
+	}
+	server.Stop()
+	server.Config.SyncAlways = true
+	server.Start(t)
+	testwait.Until(t, "the end of the fault", func() bool {
+		h := l.Inspect(t.Context())
+		return !h.Stuck && len(h.Risks) == 0
+	})
+}
+
 // A server whose monitoring URL is not given might not sync.
 func TestSyncFullRequiresAllMonitorURLs(t *testing.T) {
 	told := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -214,7 +241,7 @@ func TestSyncFullRequiresAllMonitorURLs(t *testing.T) {
 	}))
 	defer told.Close()
 	for named, fits := range map[int]bool{1: false, 2: false, 3: true} {
-		err := checkServersSyncAlways(Options{Sync: roomlog.SyncFull, Monitor: slices.Repeat([]string{told.URL}, named)})
+		err := checkServersSyncAlways(t.Context(), Options{Sync: roomlog.SyncFull, Monitor: slices.Repeat([]string{told.URL}, named)})
 		if (err == nil) != fits {
 			t.Errorf("%d of 3 are named: %v", named, err)
 		}
@@ -266,7 +293,7 @@ func TestPasswordAndTLS(t *testing.T) {
 		"unknown authority": {URL: "tls://ada:lovelace@" + address},
 	} {
 		o.Cluster, o.Partitions = "px", 1
-		if _, err := Open(o); err == nil || strings.Contains(err.Error(), "wrong@") || strings.Contains(err.Error(), "lovelace") {
+		if _, err := openUnsynced(o); err == nil || strings.Contains(err.Error(), "wrong@") || strings.Contains(err.Error(), "lovelace") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

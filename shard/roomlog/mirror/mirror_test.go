@@ -272,7 +272,8 @@ func testRandomMigrationFromSQLiteToJetStream(t *testing.T, count uint64) {
 	for seed := range count {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			target, err := jetstreamlog.Open(jetstreamlog.Options{
-				URL: server.URL(), Cluster: fmt.Sprint("px", seed), Partitions: partitions, Imports: true,
+				Sync: roomlog.SyncNormal,
+				URL:  server.URL(), Cluster: fmt.Sprint("px", seed), Partitions: partitions, Imports: true,
 				TimeoutFactor: natstest.TimeoutFactor,
 			})
 			must(t, err)

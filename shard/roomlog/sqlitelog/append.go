@@ -21,12 +21,11 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 	if p.lostTail.Load() {
 		return fmt.Errorf("append to partition %d: %w: %w", partition, roomlog.ErrRefused, roomlog.ErrLostTail)
 	}
-	// By default, messages and reactions are not synced to disk, because they are frequent, and clients are told if a power
-	// failure has lost some. Rooms, permissions and deletions must survive one.
+	// With roomlog.SyncNormal, a power failure may lose messages and reactions, but no rooms, permissions or deletions.
 	isReaction := roomlog.IsReactionOnly(records)
-	synced := !isReaction && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.NeedsSync() })
+	needsSync := !isReaction && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.NeedsSync() })
 	mayRemoveText := !isReaction // A reaction replaces its message too, but with the same text.
-	outcomeKnown, err := p.appendTx(synced, func(w *writer) error {
+	outcomeKnown, err := p.appendTx(l.sync == roomlog.SyncFull || needsSync, func(w *writer) error {
 		if err := w.checkOwner(epoch); err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ var partitionFilePattern = regexp.MustCompile(`^(\d+)\.db(-wal|-shm)?$`)
 // CheckWritable tests SQLite on a temporary file in the partitions directory, and checks that this process may write
 // to all partition files.
 func (l *Log) CheckWritable(ctx context.Context) error {
-	fault, full := l.probe(ctx, l.sync)
+	fault, full := l.probe(ctx, roomlog.SyncNormal)
 	if full {
 		l.logger.Warn("the disk is full: messages are rejected until space is freed", "err", fault.What)
 	}

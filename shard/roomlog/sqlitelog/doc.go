@@ -27,11 +27,11 @@
 //
 // # Durability
 //
-// With Sync "full", everything that was acknowledged survives a power failure.
-// Otherwise each partition keeps at least everything up to its last checkpoint (one
-// per second) or synced write. Only the newest transactions are lost, so there are no
-// gaps. The directory's identity, new epochs and new rooms are always synced. The
-// heartbeat registry is not, because no node survives a power failure.
+// By default, every append is synced, and survives a power failure. With Sync "normal",
+// each partition keeps at least everything up to its last checkpoint (one per second) or
+// synced write. Only the newest transactions are lost, so there are no gaps. The
+// directory's identity, new epochs and new rooms are always synced. Cut, Release and the
+// heartbeat registry never are: retention repeats a Cut, and no node survives a power failure.
 //
 // # Damage
 //

@@ -19,6 +19,7 @@ import (
 const (
 	checkpointInterval = time.Second            // checkpoint a changed file after this long
 	checkpointCommits  = 1000                   // checkpoint early after this many commits
+	checkpointSynced   = 64                     // with roomlog.SyncFull, no checkpoint before this many commits; see minCommits
 	checkpointPause    = 100 * time.Millisecond // minimum timer delay, to batch files that are due soon
 )
 
@@ -35,7 +36,7 @@ const filesOfPartition = 8
 type Options struct {
 	Cluster    string // required cluster name; empty accepts any
 	Partitions int    // required number of partitions; 0 accepts any
-	Sync       string // empty means roomlog.SyncNormal
+	Sync       string // empty means roomlog.SyncFull
 	LocalDisk  bool   // treat the directory as local, whatever its file system type
 	Imports    bool   // open the directory for an import; see roomlog.Importing
 	Logger     *slog.Logger

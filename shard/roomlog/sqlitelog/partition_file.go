@@ -76,7 +76,7 @@ type partitionFile struct {
 	path      string
 
 	commits         atomic.Int64 // commits since the last checkpoint
-	firstCommitSeen time.Time    // when the checkpointer noticed the first commit; used only by that goroutine
+	firstCommitSeen time.Time    // when the checkpointer noticed minCommits commits; used only by that goroutine
 	used            atomic.Bool  // used since the checkpointer's last sweep for idle files
 	existed         atomic.Bool  // the file was seen once, so it must not be recreated if it disappears
 	hasMessages     atomic.Bool  // the partition is known to contain a message
@@ -156,7 +156,7 @@ func (p *partitionFile) open(create bool) (bool, error) {
 			return false, nil
 		}
 	}
-	db, err := sql.Open("sqlite", dataSourceName(p.path, p.log.sync))
+	db, err := sql.Open("sqlite", dataSourceName(p.path, roomlog.SyncNormal))
 	if err != nil {
 		return false, fmt.Errorf("partition %d: %w", p.partition, err)
 	}
@@ -224,7 +224,7 @@ func (p *partitionFile) ensureWriter() (w *writer, err error) {
 	if p.writer != nil {
 		return p.writer, nil
 	}
-	err = retryBusy(func() error { w, err = openWriter(p.path, p.log.sync); return err })
+	err = retryBusy(func() error { w, err = openWriter(p.path); return err })
 	switch {
 	case isBusy(err):
 		return nil, p.blockedError(&p.writeBlocker)
@@ -327,30 +327,38 @@ func (p *partitionFile) withOpenDB(f func(db *sql.DB) error) error {
 	return f(p.db)
 }
 
-// countCommit counts a commit. It wakes the checkpointer on the first commit after a checkpoint, and again at
-// checkpointCommits.
+// countCommit counts a commit. It wakes the checkpointer at minCommits, and again at checkpointCommits.
 func (p *partitionFile) countCommit() {
-	if n := p.commits.Add(1); n == 1 || n == checkpointCommits {
+	if n := p.commits.Add(1); n == p.minCommits() || n == checkpointCommits {
 		p.log.wakeCheckpointer()
 	}
 }
 
+// minCommits returns the number of commits that a checkpoint waits for. Synced commits need none to be durable. It
+// would cost two syncs, and the next message of a quiet room would wait for a third, which restarts the write-ahead log.
+func (p *partitionFile) minCommits() int64 {
+	if p.log.sync == roomlog.SyncFull {
+		return checkpointSynced
+	}
+	return 1
+}
+
 // checkpointDue reports whether the file needs a checkpoint now, and if so resets the commit count. Otherwise at is
-// when one will be due, or zero if nothing was committed.
+// when one will be due, or zero if too little was committed.
 func (p *partitionFile) checkpointDue(now time.Time) (due bool, at time.Time) {
 	n := p.commits.Load()
-	if n > 0 && p.firstCommitSeen.IsZero() {
+	if n < p.minCommits() {
+		return false, time.Time{}
+	}
+	if p.firstCommitSeen.IsZero() {
 		p.firstCommitSeen = now
 	}
-	if n == 0 || n < checkpointCommits && now.Sub(p.firstCommitSeen) < checkpointInterval {
-		if n > 0 {
-			at = p.firstCommitSeen.Add(checkpointInterval)
-		}
+	if at = p.firstCommitSeen.Add(checkpointInterval); n < checkpointCommits && now.Before(at) {
 		return false, at
 	}
 	p.commits.Store(0)
 	p.firstCommitSeen = time.Time{}
-	return true, at
+	return true, time.Time{}
 }
 
 // checkpoint copies as much of the write-ahead log into the database as it can without waiting for readers.

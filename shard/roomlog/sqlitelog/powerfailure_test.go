@@ -9,10 +9,12 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	sqlite3 "modernc.org/sqlite/lib"
@@ -318,6 +320,29 @@ func TestWriteErrorsAreRetryable(t *testing.T) {
 			t.Errorf("again: %v", err)
 		}
 	}
+}
+
+// A checkpoint between two messages would cost three more syncs.
+func TestMessageOfAQuietRoomCostsOneSync(t *testing.T) {
+	dir := t.TempDir()
+	r := record(t, filepath.Join(dir, "partitions"))
+	const messages = 20
+	synctest.Test(t, func(t *testing.T) {
+		l := open(t, dir)
+		own := acquireWithRoom(t, l, 3)
+		r.addMark("first")
+		for seq := range uint64(messages) {
+			time.Sleep(3 * checkpointInterval)
+			if err := l.Append(t.Context(), 3, own.Epoch, []roomlog.Record{{Room: "r3", Seq: seq + 1, Kind: roomlog.KindMessage}}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		events := r.stop()
+		events = events[slices.IndexFunc(events, func(e event) bool { return e.kind == marked }):]
+		if syncs := len(slices.DeleteFunc(events, func(e event) bool { return e.kind != synced })); syncs != messages {
+			t.Errorf("%d messages have cost %d syncs", messages, syncs)
+		}
+	})
 }
 
 // macOS flushes the drive's write cache only if a full sync is requested.

@@ -87,14 +87,7 @@ func (p *partitionFile) closeAfterFault(err error) {
 
 // runTx begins t, runs f and commits. Its results are those of appendTx. The caller holds p.writeMu.
 func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (outcomeKnown bool, err error) {
-	if synced && p.log.sync != roomlog.SyncFull {
-		// The sync mode is per connection, so set it on the one that commits.
-		if err := t.setSync(roomlog.SyncFull); err != nil {
-			return true, fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
-		}
-		defer t.setSync(p.log.sync) //nolint:errcheck // if restoring the mode fails, later commits are merely synced too
-	}
-	outcomeKnown, err = p.beginAndCommit(t, f)
+	outcomeKnown, err = p.beginAndCommit(t, synced, f)
 	if isBusy(err) {
 		// Even a commit can need a lock, but SQLite takes that lock before it writes anything.
 		return true, p.blockedError(&p.writeBlocker)
@@ -104,7 +97,15 @@ func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (outco
 }
 
 // beginAndCommit runs f inside t, and has released the write lock when it returns.
-func (p *partitionFile) beginAndCommit(t transaction, f func() error) (outcomeKnown bool, err error) {
+func (p *partitionFile) beginAndCommit(t transaction, synced bool, f func() error) (outcomeKnown bool, err error) {
+	mode := roomlog.SyncNormal
+	if synced {
+		mode = roomlog.SyncFull
+	}
+	// The sync mode is per connection, so set it on the one that commits.
+	if err := retryBusy(func() error { return t.setSync(mode) }); err != nil {
+		return true, fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
+	}
 	if err := retryBusy(t.begin); err != nil {
 		return true, fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 	}

@@ -12,6 +12,7 @@ import (
 // each step of an append.
 type writer struct {
 	conn  *direct.Conn
+	sync  string         // the connection's current sync mode
 	stmts []*direct.Stmt // all statements below, for closing
 
 	beginStmt, commitStmt, rollbackStmt        *direct.Stmt
@@ -20,12 +21,12 @@ type writer struct {
 }
 
 // openWriter opens a writer on the file at path, which must have its schema.
-func openWriter(path, sync string) (*writer, error) {
-	conn, err := direct.Open(path, pragmas(sync)...)
+func openWriter(path string) (*writer, error) {
+	conn, err := direct.Open(path, pragmas(roomlog.SyncNormal)...)
 	if err != nil {
 		return nil, err
 	}
-	w := &writer{conn: conn}
+	w := &writer{conn: conn, sync: roomlog.SyncNormal}
 	for _, s := range []struct {
 		into  **direct.Stmt
 		query string
@@ -55,7 +56,16 @@ func (w *writer) close() error {
 	return errors.Join(append(errs, w.conn.Close())...)
 }
 
-func (w *writer) setSync(mode string) error { return w.conn.Exec("PRAGMA synchronous=" + mode) }
+func (w *writer) setSync(mode string) error {
+	if mode == w.sync {
+		return nil
+	}
+	if err := w.conn.Exec("PRAGMA synchronous=" + mode); err != nil {
+		return err
+	}
+	w.sync = mode
+	return nil
+}
 
 func (w *writer) begin() error   { return w.beginStmt.Run() }
 func (w *writer) commit() error  { return w.commitStmt.Run() }

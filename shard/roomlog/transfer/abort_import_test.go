@@ -29,7 +29,8 @@ func TestIncompleteImportIsNotServed(t *testing.T) {
 		"JetStream": func(dir string, imports bool) (roomlog.Log, error) {
 			cluster := "px" + dir[len(dir)-3:]
 			return jetstreamlog.Open(jetstreamlog.Options{
-				URL: url, Cluster: cluster, Partitions: partitions, Imports: imports,
+				Sync: roomlog.SyncNormal,
+				URL:  url, Cluster: cluster, Partitions: partitions, Imports: imports,
 				TimeoutFactor: natstest.TimeoutFactor,
 			})
 		},

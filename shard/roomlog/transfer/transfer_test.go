@@ -120,7 +120,8 @@ func openSQLite(t testing.TB, dir string) roomlog.Log {
 func openJetStream(t testing.TB, url, cluster string) roomlog.Log {
 	t.Helper()
 	l, err := jetstreamlog.Open(jetstreamlog.Options{
-		URL: url, Cluster: cluster, Partitions: partitions,
+		Sync: roomlog.SyncNormal,
+		URL:  url, Cluster: cluster, Partitions: partitions,
 		TimeoutFactor: natstest.TimeoutFactor,
 	})
 	if err != nil {

@@ -70,7 +70,8 @@ func TestLongStorageBackends(t *testing.T) {
 	}
 	defer sqlite.Close()
 	nats, err := jetstreamlog.Open(jetstreamlog.Options{
-		URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: membership.Partitions,
+		Sync: roomlog.SyncNormal,
+		URL:  natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: membership.Partitions,
 		TimeoutFactor: natstest.TimeoutFactor,
 	})
 	if err != nil {
