@@ -80,7 +80,7 @@ func checkDirsWritable(c *cli.Context) error {
 	var dirs []string
 	if data := c.String("data"); c.String("store") == "" {
 		dirs = append(dirs, data)
-		for _, name := range []string{"partitions", "roll", "store"} { // A chown without -R misses these.
+		for _, name := range []string{"inventory", "partitions", "roll", "store"} { // A chown without -R misses these.
 			if dir := filepath.Join(data, name); exists(dir) {
 				dirs = append(dirs, dir)
 			}

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/cmd/internal/machine/agent"
 	"positivity-exchange/cmd/internal/ops/backupdir"
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
@@ -43,6 +44,9 @@ func exportCommand() *cli.Command {
 			for _, p := range c.IntSlice("skip-partition") {
 				if p < 0 || p >= membership.Partitions {
 					return cmdline.Usagef("--skip-partition %d: use a partition from 0 to %d", p, membership.Partitions-1)
+				}
+				if p == membership.Partition(accounts.Room) {
+					return cmdline.Usagef("--skip-partition %d would let anyone register the accounts' names: see px help accept-loss", p)
 				}
 			}
 			if c.IsSet("survivor") && c.String("store") != "" {

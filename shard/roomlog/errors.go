@@ -21,6 +21,9 @@ var (
 	// their owner expects. The owner must acquire the partition again, to give new records a different epoch from the
 	// lost ones, and reload its rooms.
 	ErrLostTail = errors.New("storage has lost its newest records")
+	// ErrFileLost accompanies ErrRefused if a partition's file is missing or empty. Unlike ErrDamaged, it does not let
+	// an export or a scan continue, because putting the file back restores everything.
+	ErrFileLost = errors.New("a room file is missing")
 
 	// ErrDamaged means that a partition's data is unreadable until an operator repairs it. Retrying does not help.
 	ErrDamaged = errors.New("stored data is damaged")

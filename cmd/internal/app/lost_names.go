@@ -17,8 +17,8 @@ import (
 )
 
 // ReserveLostNames creates an account without devices for each user whom the rooms know as an account, and accounts.Room
-// does not, because its replica is older than theirs. Anyone could otherwise register the name, and inherit its roles
-// and private rooms. No node may use the storage. It skips unreadable partitions, and returns their errors with the names.
+// does not, because it is lost, or its replica is older than theirs. Anyone could otherwise register the name, and inherit
+// its roles and private rooms. No node may use accounts.Room. It skips unreadable partitions, and returns their errors with the names.
 func ReserveLostNames(ctx context.Context, log roomlog.Log) ([]string, error) {
 	directory := accounts.New()
 	err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), directory)
@@ -90,6 +90,11 @@ func (s lostNameSearch) inRoom(ctx context.Context, partition int, room roomlog.
 			s.add(user)
 		}
 	}
+	if s.directory.LastApplied().Seq == 0 { // All accounts are lost, so even old messages show some.
+		if err := s.addAuthors(ctx, partition, room.Name); err != nil {
+			return err
+		}
+	}
 	var unsure []string // Guests can have the other roles of a public room, and must keep their names.
 	for key, role := range room.Facts {
 		user, isRole := roles.UserOf(key)
@@ -117,4 +122,17 @@ func (s lostNameSearch) inRoom(ctx context.Context, partition int, room roomlog.
 		}
 	}
 	return err
+}
+
+// addAuthors adds the authenticated authors of a room's records.
+func (s lostNameSearch) addAuthors(ctx context.Context, partition int, room string) error {
+	for r, err := range roomlog.EachRecord(ctx, s.log, partition, room, 1) {
+		if err != nil {
+			return err
+		}
+		if r.Own {
+			s.add(r.User)
+		}
+	}
+	return nil
 }

@@ -88,7 +88,7 @@ func TestAlertSurvivesChangingFaultText(t *testing.T) {
 		"exp_labels": {"job": "px", "kind": "store-missing", "severity": "critical"},
 		"exp_annotations": {
 			"summary": "Room files are missing", "runbook": "troubleshooting.md#pxroomfilesmissing",
-			"description": fmt.Sprintf("s1: the storage directory %[1]s is missing: restore it from a backup or mount its disk; to start without the old rooms, create it: mkdir -m 700 %[1]s\n", rooms),
+			"description": fmt.Sprintf("s1: the storage directory %[1]s is missing: restore it from a backup or mount its disk; to start without the old rooms, create it (mkdir -m 700 %[1]s), and run px accept-loss\n", rooms),
 		},
 	}}}}
 	if err := errors.Join(moment.run(t), lasting.run(t)); err != nil {

@@ -90,6 +90,18 @@ func checkPartitionsDir(dir string) error {
 	return nil
 }
 
+// checkClusterFile rejects a directory that has rooms, but has lost cluster.json. A new file would have another identity
+// and the lowest storage version, which can make a private server public.
+func checkClusterFile(dir string) error {
+	// Look for rooms first, because a process that is starting concurrently creates them after cluster.json.
+	files, _ := listPartitionFiles(filepath.Join(dir, "partitions"))
+	path := filepath.Join(dir, "cluster.json")
+	if _, err := os.Stat(path); len(files.partitions) > 0 && errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf(`%s is missing, although the directory has rooms: put the file back, or see "Damaged state files" in px help repair`, path)
+	}
+	return nil
+}
+
 // checkMounted rejects a directory whose partitions are on a separate disk that is not mounted. The cluster would
 // otherwise start empty in the bare mount point. A marker file records that a disk was mounted there.
 func checkMounted(dir string) error {
@@ -116,7 +128,7 @@ func checkMounted(dir string) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("data directory %s keeps its rooms on a disk at %s, which is not mounted: mount it; to start without the old rooms, remove %s", dir, rooms, mark)
+	return fmt.Errorf("data directory %s keeps its rooms on a disk at %s, which is not mounted: mount it; to start without the old rooms, remove %s, and run px accept-loss", dir, rooms, mark)
 }
 
 // removeWorldPermissions removes other users' permissions on a directory, which mkdir grants by default.
@@ -135,7 +147,7 @@ func missingDirFault(dir string) *comms.Fault {
 	}
 	return &comms.Fault{
 		What:   "the storage directory " + dir + " is missing",
-		Remedy: "restore it from a backup or mount its disk; to start without the old rooms, create it: mkdir -m 700 " + dir,
+		Remedy: "restore it from a backup or mount its disk; to start without the old rooms, create it (mkdir -m 700 " + dir + "), and run px accept-loss",
 	}
 }
 

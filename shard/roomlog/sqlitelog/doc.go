@@ -3,6 +3,7 @@
 // jetstreamlog. Start with log.go, then append.go.
 //
 //	cluster.json         the directory's identity, fingerprint, version and cluster
+//	inventory/017        an empty file: partition 17 must have a database; see inventory.go
 //	partitions/017.db    owner record, rooms and records of partition 17
 //	partitions.mounted   exists if partitions/ is a separate disk
 //	roll/<boot>.json     heartbeat registry: one entry per node, written only by that node

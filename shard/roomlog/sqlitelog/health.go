@@ -3,9 +3,7 @@ package sqlitelog
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"slices"
 
@@ -38,13 +36,15 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	if denied := files.fault(dir); denied != nil {
 		h.Faults = append(h.Faults, *denied)
 	}
+	l.adopt(files.partitions)
+	others := l.Lost() // other unwritable partitions are added below
+	files.partitions = slices.DeleteFunc(files.partitions, func(p int) bool { return slices.Contains(others, p) })
 	l.scrub(ctx, slices.Sorted(slices.Values(files.partitions)))
 	h.Damage = l.damage.Faults(ctx, damageRemedy)
-	others := l.missingFiles(files.partitions) // missing files first; other unwritable partitions are added below
 	if len(others) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("%d of the room files are missing, the first is %s", len(others), l.fileOf(others[0]).path),
-			Remedy: "restore the files or mount their disk; to continue without their rooms, restart px",
+			Remedy: missingRemedy,
 		})
 	}
 	var writable []int
@@ -63,24 +63,6 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		h.Stuck = len(writable) == 0 && probeFault != nil || l.anyHasMessages(ctx, others)
 	}
 	return h
-}
-
-// missingFiles lists the partitions whose files have disappeared. present lists the partitions that currently have
-// files.
-func (l *Log) missingFiles(present []int) (missing []int) {
-	for _, partition := range present {
-		l.fileOf(partition).existed.Store(true)
-	}
-	for _, p := range l.allFiles() {
-		if !p.existed.Load() || slices.Contains(present, p.partition) {
-			continue
-		}
-		if _, err := os.Stat(p.path); errors.Is(err, fs.ErrNotExist) { // if the file exists, it was created after the listing
-			missing = append(missing, p.partition)
-		}
-	}
-	slices.Sort(missing)
-	return missing
 }
 
 // isWriting reports whether the partition's file is open for appends, which continue to work even if the file has
@@ -130,7 +112,7 @@ func (p *partitionFile) closeIfReplaced() {
 	p.log.logClose(p, p.close())
 }
 
-// isReplacedOrRemoved reports whether the file is open but no longer at its path.
+// isReplacedOrRemoved reports whether the file is open, but was emptied or is no longer at its path.
 func (p *partitionFile) isReplacedOrRemoved() bool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
@@ -138,5 +120,5 @@ func (p *partitionFile) isReplacedOrRemoved() bool {
 		return false
 	}
 	present, err := os.Stat(p.path)
-	return os.IsNotExist(err) || err == nil && !os.SameFile(present, p.id)
+	return os.IsNotExist(err) || err == nil && (present.Size() == 0 || !os.SameFile(present, p.id))
 }

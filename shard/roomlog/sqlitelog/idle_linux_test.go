@@ -76,10 +76,10 @@ func TestListingRoomsAfterCrashDefersCheckpoint(t *testing.T) {
 	if err := os.Mkdir(dir+"/partitions", 0o700); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"003.db", "003.db-wal"} { // as a killed process leaves them
-		b, err := os.ReadFile(filepath.Join(crashed.dir, "partitions", name))
+	for _, name := range []string{"cluster.json", "partitions/003.db", "partitions/003.db-wal"} { // as a killed process leaves them
+		b, err := os.ReadFile(filepath.Join(crashed.dir, name))
 		if err == nil {
-			err = os.WriteFile(filepath.Join(dir, "partitions", name), b, 0o600)
+			err = os.WriteFile(filepath.Join(dir, name), b, 0o600)
 		}
 		if err != nil {
 			t.Fatal(err)

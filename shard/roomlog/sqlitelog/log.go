@@ -77,7 +77,7 @@ func Open(dir string, opts Options) (*Log, error) {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
-	if err := cmp.Or(checkNotRetired(dir), checkPartitionsDir(dir)); err != nil {
+	if err := cmp.Or(checkNotRetired(dir), checkPartitionsDir(dir), checkClusterFile(dir)); err != nil {
 		return nil, err
 	}
 	for _, sub := range []string{"partitions", "roll"} {
@@ -103,6 +103,9 @@ func Open(dir string, opts Options) (*Log, error) {
 	}
 	l := newLog(dir, identity, synced, opts.Logger)
 	if err := l.checkOtherHosts(context.Background()); err != nil {
+		return nil, err
+	}
+	if err := l.loadInventory(); err != nil {
 		return nil, err
 	}
 	l.checkpointer.Go(l.runCheckpointer)
@@ -132,7 +135,7 @@ func (l *Log) fileOf(partition int) *partitionFile {
 	if p, ok := l.files.Load(partition); ok {
 		return p.(*partitionFile)
 	}
-	p, _ := l.files.LoadOrStore(partition, &partitionFile{log: l, partition: partition, path: filepath.Join(l.dir, "partitions", fmt.Sprintf("%03d.db", partition))})
+	p, _ := l.files.LoadOrStore(partition, &partitionFile{log: l, partition: partition, path: l.PathOf(partition)})
 	return p.(*partitionFile)
 }
 

@@ -29,6 +29,9 @@ func TestOpenRejectsUnmountedPartitionsDisk(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
+				if err := l.ReplaceLost(l.Lost(), func() error { return nil }); err != nil { // as px accept-loss does
+					t.Fatal(err)
+				}
 				acquireWithRoom(t, l, 3)
 				if err := l.Close(); err != nil {
 					t.Error(err)

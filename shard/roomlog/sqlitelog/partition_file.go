@@ -1,6 +1,7 @@
 package sqlitelog
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -74,11 +75,12 @@ type partitionFile struct {
 	log       *Log
 	partition int
 	path      string
+	isDraft   bool // the file has a temporary name; see Log.ReplaceLost
 
 	commits         atomic.Int64 // commits since the last checkpoint
 	firstCommitSeen time.Time    // when the checkpointer noticed minCommits commits; used only by that goroutine
 	used            atomic.Bool  // used since the checkpointer's last sweep for idle files
-	existed         atomic.Bool  // the file was seen once, so it must not be recreated if it disappears
+	listed          atomic.Bool  // the file is in the inventory, so it must not be recreated; false means unknown
 	hasMessages     atomic.Bool  // the partition is known to contain a message
 	factsSeen       atomic.Bool  // the table of room settings exists; false means unknown
 	lostTail        atomic.Bool  // the file was replaced since Acquire, so acknowledged records may be missing
@@ -135,7 +137,7 @@ func (p *partitionFile) walSize() int64 {
 func (p *partitionFile) hasEmptyWAL() bool { return p.walSize() == 0 }
 
 // open opens the file if necessary. If there is no file, it creates one if create is true, and otherwise returns
-// false. A file that disappears while px runs is an error, because its rooms must not restart empty.
+// false. A listed file that is lost is an error, because its rooms must not restart empty.
 func (p *partitionFile) open(create bool) (bool, error) {
 	if p.isOpen() {
 		return true, nil
@@ -145,10 +147,11 @@ func (p *partitionFile) open(create bool) (bool, error) {
 	if p.db != nil {
 		return true, nil
 	}
-	if _, err := os.Stat(p.path); errors.Is(err, fs.ErrNotExist) {
-		if p.existed.Load() {
-			return false, fmt.Errorf("%w: %s is missing", roomlog.ErrRefused, p.path)
-		}
+	isListed := p.isListed()
+	if isListed && p.isLost() {
+		return false, cmp.Or(p.log.checkNotRemoved(), p.lostError())
+	}
+	if _, err := os.Stat(p.path); errors.Is(err, fs.ErrNotExist) && !isListed {
 		if err := p.log.checkNotRemoved(); err != nil { // A running export must not mistake the partition for an empty one.
 			return false, err
 		}
@@ -162,7 +165,7 @@ func (p *partitionFile) open(create bool) (bool, error) {
 	}
 	db.SetMaxOpenConns(4)
 	db.SetConnMaxIdleTime(idleTimeout)
-	if err := p.ensureSchema(db); err != nil {
+	if err := p.ensureSchema(db, isListed); err != nil {
 		p.log.invalidateProbe()
 		if isBusy(err) {
 			err = p.blockedError(&p.readBlocker) // another process is recovering the file after a crash
@@ -175,7 +178,6 @@ func (p *partitionFile) open(create bool) (bool, error) {
 	fingerprint, _, _ := fileFingerprint(p.path) // An error leaves it empty, which means unknown.
 	p.fingerprint.Store(&fingerprint)
 	p.db = db
-	p.existed.Store(true)
 	if p.log.openFiles.Add(1) == 1 {
 		p.log.wakeCheckpointer()
 	}
@@ -184,7 +186,7 @@ func (p *partitionFile) open(create bool) (bool, error) {
 
 // ensureSchema checks the file's schema, and creates it in a new file. It never writes to an existing file: opening
 // must not need the write lock, which a suspended owner may hold.
-func (p *partitionFile) ensureSchema(db *sql.DB) (err error) {
+func (p *partitionFile) ensureSchema(db *sql.DB, isListed bool) (err error) {
 	ctx := context.Background()
 	var conn *sql.Conn
 	if err := retryBusy(func() error { conn, err = db.Conn(ctx); return err }); err != nil {
@@ -200,6 +202,9 @@ func (p *partitionFile) ensureSchema(db *sql.DB) (err error) {
 	}
 	if version != 0 {
 		return nil
+	}
+	if isListed {
+		return fmt.Errorf("%w: %s has no tables", roomlog.ErrDamaged, p.path)
 	}
 	t := pooledTx{conn}
 	if err := retryBusy(t.begin); err != nil {

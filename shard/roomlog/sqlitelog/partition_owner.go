@@ -68,6 +68,7 @@ func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) 
 		return roomlog.Owner{}, l.writeError("acquire", partition, outcomeKnown, err)
 	}
 	p.lostTail.Store(false)
+	l.addToInventory(p) // The synced commit has made the schema durable, and no record precedes the first epoch.
 	failpoint.Hit("roomlog.acquire.afterCommit")
 	return to, nil
 }

@@ -68,9 +68,10 @@ func RemoveRetired(dir string) error {
 	if checkNotRetired(dir) == nil {
 		return fmt.Errorf("cannot remove the SQLite files in %s: the cluster has not switched to replicated storage", dir)
 	}
-	// The registry goes first: see checkNotRemoved.
-	if err := os.RemoveAll(filepath.Join(dir, "roll")); err != nil {
-		return err
+	for _, sub := range []string{"roll", inventoryDir} { // The registry goes first: see checkNotRemoved.
+		if err := os.RemoveAll(filepath.Join(dir, sub)); err != nil {
+			return err
+		}
 	}
 	if err := removeContent(filepath.Join(dir, "files"), func(string) bool { return true }); err != nil {
 		return err

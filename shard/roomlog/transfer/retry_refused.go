@@ -15,12 +15,13 @@ const (
 	retryInterval = 100 * time.Millisecond
 )
 
-// retryRefused retries f for up to retryTimeout while it returns ErrRefused, unless the data is damaged.
+// retryRefused retries f for up to retryTimeout while it returns ErrRefused, unless the data is damaged or lost.
 func retryRefused(ctx context.Context, f func() error) error {
 	deadline := time.Now().Add(retryTimeout)
 	for {
 		err := f()
-		if !errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrDamaged) || time.Now().After(deadline) {
+		needsRepair := errors.Is(err, roomlog.ErrDamaged) || errors.Is(err, roomlog.ErrFileLost)
+		if !errors.Is(err, roomlog.ErrRefused) || needsRepair || time.Now().After(deadline) {
 			return err
 		}
 		if ctxtime.Sleep(ctx, retryInterval) != nil {
