@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -200,4 +201,14 @@ func TestNATSRollbackIsReportedToClients(t *testing.T) {
 	if cut := awaitEvent(t, reader, func(client.Cut) bool { return true }); cut.At != 3 {
 		t.Errorf("the reader is told that it ends behind #%d", cut.At)
 	}
+}
+
+func TestUnverifiedSyncingOnNATSIsAFault(t *testing.T) {
+	t.Parallel()
+	a := newNATSCluster(t, natstest.Start(t, natstest.Config{}).URL())
+	router := a.start("router", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0") // It creates the streams.
+	a.start("shard", "--name", "s1", "--sync", "full")
+	expectFault(t, router, "a power failure may lose acknowledged messages")
+	awaitHealth(t, router, http.StatusOK, "")
+	sendMessages(t, router.addr("client"), "go", "still served")
 }
