@@ -48,6 +48,7 @@ func linesFor(t *testing.T, c syntax.Command) []walkedLine {
 		"schedule": {{"/schedule 2h: " + carriedText, ""}, {"/schedule " + carriedText + " soon", ""}},
 		"invite":   {{"/invite bob", ""}, {"/invite @bob #tea", ""}, {"/invite @bob #tae", ""}},
 		"leave":    {{"/leave tea", ""}},
+		"close":    {{"/close tea", ""}},
 	}[c.Name]
 	switch {
 	case c.Opens != syntax.NoPlace && lines == nil:

@@ -56,7 +56,7 @@ type Controller struct {
 	peerAskedAt      time.Time // when State.Peer was last requested
 	typing           typingReports
 	peopleSearches   peopleSearches
-	deleting         string      // the room whose deletion the user has requested last
+	givingUp         string      // the room that the user has asked to delete, or to leave permanently, until it is gone
 	leaving          state.Names // the rooms that the user has left, and in which the session still has work
 	missingRoom      string      // see openPrivateNamesake
 	startingGroup    sync.Mutex  // held by the effect that finds or creates a group, so that a repeated command finds it

@@ -194,7 +194,10 @@ func (c *Controller) failIfRoomChanged(before state.State, room string) {
 		draft = lost.Draft
 		*c.st = c.st.WithUnsentOf(label, lost).WithNotSent(label, lost.OtherDrafts()...)
 	}
-	takesNoText := room == c.deleting || c.st.IsWithoutRoom()
+	takesNoText := room == c.givingUp || c.st.IsWithoutRoom()
+	if room == c.givingUp && isGone { // The user may be added again, and then removed.
+		c.givingUp = ""
+	}
 	isExpected := takesNoText && draft.Empty() && c.st.Pending.Destination() == nil
 	if c.st.Active == before.Active || isExpected || c.st.Pending.Destination().IsElsewhere() {
 		*c.st = c.st.WithNotSent(label, draft.Aside(), draft.Own())

@@ -255,8 +255,12 @@ func (c *commands) Leave(room string) {
 	} else {
 		c.leaveRoom(room)
 	}
-	if room == c.st.Active && c.st.Current().Parted {
+	switch r := c.st.Room(room); {
+	case r == nil || !r.Parted:
+	case room == c.st.Active:
 		c.openNextRoom()
+	case comms.IsPrivate(room):
+		c.Say("%s", c.st.LeftNotice(room))
 	}
 }
 

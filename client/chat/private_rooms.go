@@ -204,6 +204,7 @@ func (c *Controller) joinListedRoom(room string, atLogin bool) {
 // forgetPrivateRoom forgets a private room to which the user has no access, including its messages.
 func (c *Controller) forgetPrivateRoom(room string) {
 	reason, active := "room "+c.st.Label(room)+" does not exist, or you are not a member", c.st.Active
+	label := c.st.Label(room)
 	if r := c.st.Room(room); r != nil && r.Visited {
 		reason = c.st.NotIn(room) + " any more"
 	} else if c.st.Server.External && state.IsConversation(room) {
@@ -215,10 +216,25 @@ func (c *Controller) forgetPrivateRoom(room string) {
 	ShareLeft(c.st.Personal, room, c.effects, c.session)
 	c.evict(room)
 	c.persist.savedAt = time.Time{} // save immediately
-	if c.session != nil && !c.session.Own() {
-		reason = c.accountRequiredText()
+	switch {
+	case c.session != nil && !c.session.Own():
+		c.Fail("%s", c.accountRequiredText())
+	case room == c.givingUp:
+		c.Say("you have left %s", label)
+	default:
+		c.Fail("%s", reason)
 	}
-	c.Fail("%s", reason)
+}
+
+// forgetIfHidden forgets a private room whose membership the user has ended, unless a Left event will do that.
+func (c *Controller) forgetIfHidden(room string) {
+	if r := c.st.Room(room); r != nil && r.Joined {
+		return
+	}
+	before := *c.st
+	c.forgetPrivateRoom(room)
+	c.failIfRoomChanged(before, room)
+	c.givingUp = ""
 }
 
 // accountRequiredText returns the notice that private rooms require an account, with the command that gets the

@@ -63,12 +63,13 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	s := c.session
 	_, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
-	// requiresOwner is true if the change requires the room owner's rights. Reacting does not, and neither does
-	// editing a message, which only its author may do.
-	requiresOwner := !reacts && !(ofMessages && fact.Value != "")
+	leaves := state.EndsMembership(c.st.User, room, fact)
+	// requiresOwner is true if the change requires the room owner's rights. Reacting and leaving do not, and neither
+	// does editing a message, which only its author may do.
+	requiresOwner := !reacts && !leaves && !(ofMessages && fact.Value != "")
 	report := c.deviceOutbox.postpone()
-	if fact.Key == comms.FactClosed {
-		c.deleting = room
+	if fact.Key == comms.FactClosed || leaves {
+		c.givingUp = room
 	}
 	setFact := ChangeFor(*c.st, room, fact)
 	user, isRole := roles.UserOf(fact.Key)
@@ -98,10 +99,15 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 		report(room, 0, err)
 		switch {
 		case err != nil:
-			if !c.restoreRejectedEdit(room, fact) {
+			if leaves || fact.Key == comms.FactClosed {
+				c.givingUp = ""
+			}
+			if !leaves && !c.restoreRejectedEdit(room, fact) {
 				c.keepFailure(action, err)
 			}
 			c.showError(err)
+		case leaves && c.givingUp == room:
+			c.forgetIfHidden(room)
 		case notice != "":
 			c.Say("%s", notice)
 		case isRole && fact.Value == comms.RoleBanned && room != c.st.Active:

@@ -58,6 +58,7 @@ func handlers() map[string]handler {
 		"unignore":       {run: runIgnore("")},
 		"join":           {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.Open(line.Room) }},
 		"leave":          {complete: completeJoinedRoom, run: infallible(runLeave)},
+		"close":          {complete: completeJoinedRoom, run: infallible(runClose)},
 		"create":         {run: runCreate},
 		"rooms":          {run: infallible(func(p Program, line syntax.Parsed) { p.List(line.Room) })},
 		"topic":          {complete: completeTopic, run: runTopic},

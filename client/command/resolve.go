@@ -117,6 +117,8 @@ func (r Resolver) resolveCommand(line syntax.Parsed, typed string, sight pending
 	switch line.Command {
 	case "join":
 		return r.resolveJoin(line.Room)
+	case "leave":
+		return r.resolveLeave(line)
 	case "poll":
 		return describePoll(line.Args)
 	case "vote":

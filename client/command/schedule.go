@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -164,15 +163,4 @@ func (r Resolver) resolveSchedule(args string) pending.Intent {
 		does += ", with the text " + quote(line.Text)
 	}
 	return pending.Intent{Does: does}
-}
-
-// runLeave runs /leave, which cancels no scheduled message.
-func runLeave(p Program, line syntax.Parsed) {
-	st := p.State()
-	room := cmp.Or(line.Room, st.Active)
-	notice := st.ScheduledAfterLeaving(room)
-	p.Leave(room)
-	if notice != "" {
-		p.Say("%s", notice)
-	}
 }

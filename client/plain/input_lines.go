@@ -60,6 +60,8 @@ func (p *lineClient) enter(line string) {
 		})
 	case p.Script && parsed.Command == "vote" && strings.HasPrefix(parsed.Args, "#"): // The poll may not be loaded.
 		p.pursue(p.resolver().Resolve(line, pending.Sight{}))
+	case p.Script && parsed.Command == "leave": // A script cannot confirm the loss of a membership.
+		p.run(command.AsClose(parsed))
 	case p.Script:
 		p.run(line)
 	case isAnswer && (number < 1 || number > len(p.question.Options)):

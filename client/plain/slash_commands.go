@@ -276,6 +276,8 @@ func (p *lineClient) SetFact(room string, fact comms.Fact, requiredSanction stri
 	show := func(err error) {
 		if err != nil && p.Script {
 			notice = chat.ErrorText(err)
+		} else if err == nil && state.EndsMembership(p.st.User, room, fact) {
+			notice = "you have left " + p.st.Label(room)
 		}
 		if notice != "" {
 			p.Say("%s", notice)

@@ -12,6 +12,25 @@ import (
 // IsConversation reports whether room is a direct conversation between two users.
 func IsConversation(room string) bool { return len(comms.RoomPeople(room)) == 2 }
 
+// HasMembership reports whether leaving a room ends the user's access. Conversations and groups can only be hidden.
+func (s State) HasMembership(room string) bool {
+	return comms.IsPrivate(room) && !comms.IsPersonal(room) && !s.IsDirect(room)
+}
+
+// LeaveQuestion returns what the user must confirm to leave a room for which HasMembership holds.
+func (s State) LeaveQuestion(room string) string {
+	question := "Leave " + s.Label(room) + "? You lose access, and need a new invitation to return."
+	if slices.ContainsFunc(s.scheduledFor(room, 0), s.WillBePosted) {
+		question += " Your scheduled messages to it will not be sent."
+	}
+	return question
+}
+
+// EndsMembership reports whether a user leaves a private room by setting a fact.
+func EndsMembership(user, room string, fact comms.Fact) bool {
+	return comms.IsPrivate(room) && fact == comms.Fact{Key: comms.FactRole + user}
+}
+
 // Membership implements follow.Rooms.
 func (s State) Membership(room string) (isIn, isJoining bool) {
 	r := s.Room(room)

@@ -69,7 +69,11 @@ func TestDirectConversationsAreListedAfterRooms(t *testing.T) {
 
 // A conversation is only closed until the next message.
 func TestLeftNoticeDistinguishesRoomsAndConversations(t *testing.T) {
-	for room, want := range map[string]string{"go": "you have left #go", board: "you have left #board", "ada+bob": "your conversation with ada is closed"} {
+	for room, want := range map[string]string{
+		"go":      "you have left #go",
+		board:     "#board is hidden, but you are still a member",
+		"ada+bob": "your conversation with ada is hidden, but you are still in it",
+	} {
 		if got := (State{User: "bob"}).LeftNotice(room); got != want {
 			t.Errorf("%s: %q, want %q", room, got, want)
 		}

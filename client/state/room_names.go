@@ -101,10 +101,13 @@ func (s State) ReopenCommand(room string) string {
 	return "/join " + room
 }
 
-// LeftNotice returns the notice shown after leaving a room.
+// LeftNotice returns the notice shown after a room was removed from the user's list.
 func (s State) LeftNotice(room string) string {
-	if s.Recipients(room) != nil {
-		return "your conversation with " + s.RoomTitle(room) + " is closed"
+	switch {
+	case s.Recipients(room) != nil:
+		return "your conversation with " + s.RoomTitle(room) + " is hidden, but you are still in it"
+	case comms.IsPrivate(room):
+		return s.Label(room) + " is hidden, but you are still a member"
 	}
 	return "you have left " + s.Label(room)
 }

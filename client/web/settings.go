@@ -7,6 +7,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roles"
 )
 
 // settingsPanel has those of the user's settings that apply to a browser.
@@ -94,7 +95,9 @@ type roomPanel struct {
 	Manages, CanDelete  bool // Manages: the user can set the title and archive the room
 	Direct, CanAdd      bool
 	CanInviteExternal   bool
-	HasGuests           bool // the server admits users without an account
+	HasGuests           bool   // the server admits users without an account
+	LeaveQuestion       string // empty unless leaving ends a membership
+	IsLastOwner         bool   // of a private room, who cannot leave it
 }
 
 func (s *session) roomPanel() roomPanel {
@@ -113,6 +116,10 @@ func (s *session) roomPanel() roomPanel {
 	hasInvitations := s.st.Server.Private && s.st.Server.SignOn == ""
 	p.CanInviteExternal = hasInvitations && p.Manages && s.panel.operator && comms.IsPrivate(r.Name)
 	p.CanDelete = p.Manages && s.setting(comms.FactRole+s.st.User) == comms.RoleOwner && !isDelegated
+	if s.st.HasMembership(r.Name) {
+		p.LeaveQuestion = oneLine(s.st.LeaveQuestion(r.Name))
+		p.IsLastOwner = p.Owner && len(roles.In(s.panel.facts).Users(comms.RoleOwner)) == 1
+	}
 	return p
 }
 

@@ -49,3 +49,12 @@ func (person *Person) BotOwner() (owner string, confined bool) {
 	}
 	return person.Standing.BotOwner(person.User)
 }
+
+// ownsBot reports whether a user is one of the person's bots.
+func (person *Person) ownsBot(user string) bool {
+	if person.Standing == nil {
+		return false
+	}
+	owner, _ := person.Standing.BotOwner(user)
+	return owner == person.User
+}

@@ -163,8 +163,12 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	user, isRole := roles.UserOf(fact.Key)
 	errFull := f.checkSpace(fact)
 	isOwner := f.roleOf(person) == comms.RoleOwner
-	// An owner who is banned, muted or external cannot moderate, and so does not count as a remaining owner.
-	isOtherOwner := func(owner string) bool { return owner != user && !person.findsExternal(owner) }
+	// An owner who is banned, muted or external cannot moderate, and so does not count as a remaining owner. Nor does
+	// the user's bot in a private room, which it loses together with the user.
+	isOtherOwner := func(owner string) bool {
+		leavesToo := comms.IsPrivate(room) && person.ownsBot(owner)
+		return owner != user && !leavesToo && !person.findsExternal(owner)
+	}
 	lastOwner := isRole && user == person.User && fact.Value != comms.RoleOwner && f.statusOf(user).role == comms.RoleOwner &&
 		!person.IsExternal() && !slices.ContainsFunc(f.owners(), isOtherOwner)
 	ends, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil)
@@ -197,7 +201,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	case !isOwner && !givesUp:
 		return NotAllowed("only owners of " + Label(room) + " may do that" + f.suggestOwners("do it"))
 	case lastOwner:
-		return NotAllowed("a room's last owner cannot be removed; make another user an owner first")
+		return NotAllowed("you are the last owner of " + f.label() + "; first make another user an owner, or delete the room")
 	case fact.Key == comms.FactClosed && !f.hasFullOwnership(person):
 		return NotAllowed("you cannot close " + Label(room) + ": the operator role is not sufficient, nor is an owner role that was delegated by an operator. Use the cluster secret, or ask a room owner whose role was not delegated")
 	}

@@ -196,6 +196,9 @@ func (f *Facts) roleRecordContent(person *Person, user, value string, now time.T
 		return ""
 	}
 	words := describeStatus(person.User == user, before, after, value)
+	if comms.IsPrivate(f.Room) && person.dropsOwnRole(user, value) {
+		words = "left the room, and is no longer a member"
+	}
 	change := f.withoutExpired(after, now).toRoleChange(user)
 	if isExternal {
 		return externalRoleContent(change, words)

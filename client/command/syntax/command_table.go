@@ -144,8 +144,10 @@ func CommandGroups() []CommandGroup {
 		{ForRooms, []Command{
 			{Name: "join", Also: []string{"j", "go", "buffer"}, Args: "ROOM", Does: "join or open a room", split: roomOnly,
 				Runs: Anywhere, Opens: Room, Repeats: true, External: true, Keywords: "switch change channel"},
-			{Name: "leave", Also: []string{"part", "close"}, Args: "[ROOM]", Does: "leave a room", Needs: NeedsSession, split: roomOnly,
+			{Name: "leave", Also: []string{"part"}, Args: "[ROOM]", Does: "leave a room", Needs: NeedsSession, split: roomOnly,
 				Runs: OnScreen, External: true, Keywords: "channel"},
+			{Name: "close", Args: "[ROOM]", Does: "hide a room", Needs: NeedsSession, split: roomOnly,
+				Runs: OnScreen, External: true, Keywords: "conversation"},
 			{Name: "create", Args: "ROOM [TOPIC]", Does: "create a public room", Needs: NeedsRouter, split: roomAndText,
 				Runs: Anywhere, Opens: Room, Repeats: true, Target: NewRoom, Shows: "Create the public room", Text: TextAfterFirst,
 				Keywords: "new channel"},

@@ -96,7 +96,7 @@ func ircHint(word string) string {
 	case "timezone", "tz":
 		return "/set timezone Europe/Berlin sets your time zone"
 	case "clear":
-		return "history cannot be cleared from the screen; /leave closes the room"
+		return "history cannot be cleared from the screen; /close hides the room"
 	}
 	return ""
 }

@@ -31,7 +31,7 @@ func TestUnknownCommandsSuggestTheNearest(t *testing.T) {
 // Released spellings must keep working, with the same arguments as the standard name.
 func TestAliasesParseLikeTheStandardName(t *testing.T) {
 	for alias, name := range map[string]string{
-		"answer": "reply", "r": "reply", "msg": "dm", "query": "dm", "part": "leave", "close": "leave", "list": "rooms",
+		"answer": "reply", "r": "reply", "msg": "dm", "query": "dm", "part": "leave", "list": "rooms",
 		"names": "users", "n": "users", "who": "users", "history": "retention", "clean": "purge", "claim": "register",
 		"unclaim": "unregister", "forget-me": "delete-account", "hook": "webhook", "phone": "push", "newcomer": "invite-code",
 	} {

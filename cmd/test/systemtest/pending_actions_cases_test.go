@@ -24,7 +24,7 @@ func TestPendingActionsInTerminal(t *testing.T) {
 		"quitting finishes a deletion":     {longLink, inHall, "x|/delete|<quit>", "old a b c"},
 		"quitting hands over":              {inSlowMode, inHall, "x|y|secret|/delete|<quit>", "old a b c x y"},
 		"handing over twice":               {inSlowMode, inHall, "x|<quit>|<start>|/join hall|y|<quit>", "old a b c x y"},
-		"leaving finishes a deletion":      {longLink, inBoard, "x|/delete|/leave", "old a b c"},
+		"leaving finishes a deletion":      {longLink, inBoard, "x|/delete|/close", "old a b c"},
 		"leaving hands over":               {inSlowMode, inHall, "x|y|/leave", "old a b c x y"},
 		"returning before leaving":         {longLink, inHall, "x|/delete|/leave|/join hall|y", "old a b c y"},
 		"archiving comes last":             {longLink, inBoard, "x|/edit y|/archive", "old a b c y"},

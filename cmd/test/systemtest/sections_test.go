@@ -117,9 +117,9 @@ func TestLongWebSections(t *testing.T) {
 	board := p.eval("$('#rooms [aria-current]').dataset.room")
 	p.seeList("[" + name + "] " + board + " ada+bob general [Rooms] [Direct messages]")
 
-	t.Log("leaving a private room removes it from its section")
+	t.Log("closing a private room removes it from its section")
 	p.click("#input", "")
-	p.say("/leave")
+	p.say("/close")
 	await(t, "the removal of #board", func() bool { return sectionsOf(t, users["ada"])[board] == "" })
 	p.say("/join random")
 	p.await("location.hash === '#random' && " + pageOutboxIsEmpty) // The header names the room before it is open.

@@ -85,7 +85,7 @@ func TestLongWebTextWaitsForItsRoom(t *testing.T) {
 	reconnect()
 	p.await(`$('#rows [data-source]').dataset.source === '    indented\n    question?'`)
 
-	t.Log("the user's own private room is the first match, and its draft goes when the user leaves")
+	t.Log("the user's own private room is the first match, and its draft goes when the user closes it")
 	p.say("/private web-orion")
 	p.see("#start", "beginning of #web-orion")
 	p.typeText("secret five")
@@ -98,7 +98,7 @@ func TestLongWebTextWaitsForItsRoom(t *testing.T) {
 	p.click("dialog a", "web-origin")
 	p.see("#start", "beginning of #web-origin")
 	p.await("JSON.stringify(localStorage).includes('secret five')")
-	p.say("/leave web-orion")
+	p.say("/close web-orion")
 	p.await("!JSON.stringify(localStorage).includes('secret five')")
 
 	out, _ := mustPx(t, 0, "tail", "--router", c.router, "--room", "web-origin", "--since", "0", "--no-follow")

@@ -421,7 +421,7 @@ func (w *team) joinOrLeave(d *device, r *modelRoom) {
 			w.awaitRecords(other, r)
 		}
 		w.t.Logf("%s leaves %s", d, r.name)
-		d.run("/leave %s", r.name)
+		d.run("/close %s", r.name)
 		r.leave(d.user)
 		w.awaitCluster()
 		w.pass(quietTime / 2) // Until the user's other devices have left too, they would add the room again.
