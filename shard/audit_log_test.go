@@ -1,15 +1,18 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/peer"
+	"positivity-exchange/comms/setting"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
@@ -87,6 +90,51 @@ func TestAuditRecordsOutcomes(t *testing.T) {
 	s.expect(bob, comms.FactClosed, "yes", comms.CodeNotAllowed)
 	s.expect(ada, comms.FactClosed, "yes", "", "ada: closed the room for ever in #go")
 	s.expect(s.operator, comms.FactClosed, "yes", comms.CodeNotAllowed)
+}
+
+func TestAuditHasEveryModerationOfAnOperator(t *testing.T) {
+	t.Parallel()
+	for _, isOwner := range []bool{false, true} {
+		t.Run(fmt.Sprint("owner=", isOwner), func(t *testing.T) {
+			s := newAuditedShard(t)
+			olga, bob := loginAccount(t, s.addr, "olga"), loginAccount(t, s.addr, "bob")
+			if isOwner { // The cluster secret grants the same role as creating the room: one that is not delegated.
+				s.expect(s.operator, "role.olga", comms.RoleOwner, "", "operator: made olga an owner in #go")
+			}
+			olga.join("go", nil)
+			bob.join("go", nil)
+			own, spam := olga.post("1", "hello"), bob.post("2", "spam")
+			pin := fmt.Sprint(comms.FactPinnedMessage, spam)
+			actions := []struct{ key, value, want string }{
+				{pin, "yes", "changed the pinned messages"},
+				{pin, "", "changed the pinned messages"},
+				{comms.DeletionOf(spam).Key, "", "deleted messages"},
+				{"role.eve", comms.RoleBanned, "banned eve"},
+				{"until.eve", "+3600000", "limited the ban or silence of eve to " + comms.InWords(time.Hour)},
+				{"until.eve", "", "removed the time limit of the ban or mute of eve"},
+				{"role.eve", comms.LiftBan, "unbanned eve"},
+				{"role.eve", comms.RoleMuted, "muted eve"},
+				{"role.eve", comms.LiftMute, "unmuted eve"},
+				{"role.bob", comms.RoleMember, "made bob a member"},
+				{"role.bob", comms.RoleOwner, "made bob an owner"},
+				{"role.bob", "", "took the role or the ban from bob"},
+			}
+			for _, row := range setting.All() {
+				value := cmp.Or(row.Values()[len(row.Choices)-1], "60")
+				if row.Key != comms.FactClosed { // Only an owner can close a room; see TestAuditRecordsOutcomes.
+					text := row.Describe(value, comms.InWords).Audit
+					actions = append(actions, struct{ key, value, want string }{row.Key, value, text})
+				}
+			}
+			// Her own messages and reactions are no moderation.
+			s.expect(olga, comms.Reaction{Seq: spam, Emoji: "👍"}.Fact().Key, "", "")
+			s.expect(olga, comms.DeletionOf(own).Key, "edited", "")
+			s.expect(olga, comms.DeletionOf(own).Key, "", "")
+			for _, action := range actions {
+				s.expect(olga, action.key, action.value, "", "olga: "+action.want+" in #go")
+			}
+		})
+	}
 }
 
 func TestAuditLogOutage(t *testing.T) {

@@ -24,6 +24,12 @@ var auditWordings = []struct {
 	{regexp.MustCompile(`^recover (\S+)$`), "recovered the account $1"},
 	{regexp.MustCompile(`^delete (\S+)$`), "deleted the account $1"},
 	{regexp.MustCompile(`^code (\S+)$`), "created a device code for $1"},
+	{regexp.MustCompile(`^claim (\S+)$`), "registered the account $1"},
+	{regexp.MustCompile(`^unclaim (\S+)$`), "unregistered the account $1"},
+	{regexp.MustCompile(`^(?:add|admit) (\S+)$`), "added a device to the account $1"},
+	{regexp.MustCompile(`^display-name (\S+)$`), "changed the display name of $1"},
+	// Any other action on an account is stored as its protocol name and the username.
+	{regexp.MustCompile(`^(\S+) (\S+)$`), "changed the account $2 ($1)"},
 	{regexp.MustCompile(`^set the door to shut`), "set the registration policy to closed"},
 	{regexp.MustCompile(`^set the door to`), "set the registration policy to"},
 	{regexp.MustCompile(`^invited 1 new people$`), "created an invitation for 1 user"},
@@ -43,6 +49,9 @@ var auditWordings = []struct {
 	// Deleting an account closes its personal room, which the log does not distinguish from other private rooms.
 	{regexp.MustCompile(`^closed the room for ever in a private room`), "erased a deleted account's settings, or closed a private room"},
 	{regexp.MustCompile(`^closed the room for ever in`), "permanently closed"},
+	{regexp.MustCompile(`^((?:un)?archived) the room in`), "$1"},
+	{regexp.MustCompile(`^changed the title in`), "changed the title of"},
+	{regexp.MustCompile(`^(made \S+ (?:an owner|a member)) in`), "$1 of"},
 	{regexp.MustCompile(`^let everybody speak`), "allowed everyone to post"},
 	{regexp.MustCompile(`^let no guests speak`), "restricted posting to accounts"},
 	{regexp.MustCompile(`^let members alone speak`), "restricted posting to members"},
@@ -55,9 +64,8 @@ var auditWordings = []struct {
 
 // RewordAudit returns the description of an audit entry for display.
 func RewordAudit(stored string) string {
-	const unknown = "outcome unknown: "
-	if action, is := strings.CutPrefix(stored, unknown); is {
-		return unknown + RewordAudit(action)
+	if action, is := strings.CutPrefix(stored, "outcome unknown: "); is {
+		return RewordAudit(action) + " (outcome unknown)"
 	}
 	for _, wording := range auditWordings {
 		if wording.stored.MatchString(stored) {

@@ -61,9 +61,14 @@ func TestAdminAuditUsesStandardTerms(t *testing.T) {
 		"invited 5 new people":            "created an invitation for 5 users",
 		"took laptop off the name bob":    "revoked laptop of bob",
 		"named the team block eve":        "named the team block eve",
+		"archived the room in #go":        "archived #go",
+		"changed the title in #go":        "changed the title of #go",
+		"made bob an owner in #go":        "made bob an owner of #go",
+		"claim bob":                       "registered the account bob",
+		"signout bob":                     "changed the account bob (signout)",
 		"banned eve in #go":               "banned eve in #go",
 
-		"outcome unknown: let no guests speak in #go": "outcome unknown: restricted posting to accounts in #go",
+		"outcome unknown: let no guests speak in #go": "restricted posting to accounts in #go (outcome unknown)",
 		"closed the room for ever in #go":             "permanently closed #go",
 		"closed the room for ever in a private room":  "erased a deleted account's settings, or closed a private room",
 	} {

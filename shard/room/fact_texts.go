@@ -1,7 +1,6 @@
 package room
 
 import (
-	"strconv"
 	"strings"
 	"time"
 
@@ -64,8 +63,7 @@ func DescribeAction(c comms.Fact, where string) string {
 		return describeRole(user, c.Value) + where
 	}
 	if user, isEnd := strings.CutPrefix(c.Key, comms.FactUntil); isEnd {
-		after, _ := strconv.ParseInt(strings.TrimPrefix(c.Value, "+"), 10, 64) // validated by comms.CheckFact
-		return "limited the ban or silence of " + user + " to " + comms.InWords(time.Duration(after)*time.Millisecond) + where
+		return describeTimeLimit(user, c.Value) + where
 	}
 	if strings.HasPrefix(c.Key, comms.FactInvited) { // The rest of the key is a private room's name.
 		return "took an invitation back"
@@ -77,6 +75,18 @@ func DescribeAction(c comms.Fact, where string) string {
 		return s.Describe(c.Value, comms.InWords).Audit + where
 	}
 	return "changed " + c.Key + where
+}
+
+// describeTimeLimit returns the audit log's description of a value of comms.FactUntil.
+func describeTimeLimit(user, value string) string {
+	ms, isTimed := parseMillis(value)
+	switch {
+	case !isTimed:
+		return "removed the time limit of the ban or mute of " + user
+	case strings.HasPrefix(value, "+"):
+		return "limited the ban or silence of " + user + " to " + comms.InWords(time.Duration(ms)*time.Millisecond)
+	}
+	return "set the ban or mute of " + user + " to end at " + time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 MST")
 }
 
 // describeRole returns the audit log's description of a role change.

@@ -169,9 +169,17 @@ func (f *Facts) hasFullOwnership(person *Person) bool {
 
 // IsAudited reports whether the audit log must record a change that the person makes to the setting with this key. The
 // audit log records the actions of operators, those of owners whose role derives from a user with the operator role,
-// and every closing of a room.
-func (f *Facts) IsAudited(person *Person, key string) bool {
-	return person.Operator || f.roleOf(person) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(person.User).delegated)
+// and every closing of a room. hasOperatorRole matters where the person needs no operator permissions, and so acts
+// without Person.Operator. In private rooms, the role grants nothing.
+func (f *Facts) IsAudited(person *Person, hasOperatorRole bool, key string) bool {
+	isOwner := f.roleOf(person) == comms.RoleOwner
+	switch {
+	case person.Operator:
+		return true
+	case hasOperatorRole && !comms.IsPrivate(f.Room):
+		return isOwner || strings.HasPrefix(key, comms.FactPinnedMessage) // A room may let everyone pin.
+	}
+	return isOwner && (key == comms.FactClosed || f.statusOf(person.User).delegated)
 }
 
 // grantsMembership reports whether a record lets a user into a private room, for the first time or after a ban.
