@@ -94,7 +94,7 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	if r.opts.WebhookListener != nil {
 		report.NoAnonymousRead = !r.opts.AnonymousRead || r.opts.Names.Private()
 	}
-	if policy := r.opts.Names.Policy(); policy.State != accounts.PolicyOpen {
+	if policy := r.opts.Names.Policy(); policy.State != accounts.PolicyOpen || !policy.Until.IsZero() {
 		report.Door = policy.String()
 	}
 	return report

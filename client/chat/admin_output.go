@@ -82,7 +82,7 @@ func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string)
 		addItem(clock(act.Time), " ", act.By, inParentheses(act.Device), " ", act.Did, inParentheses(act.Why))
 	}
 	if p := r.Policy; p != nil && p.Until != 0 {
-		add("The registration policy is ", p.Name, " until ", clock(p.Until), ".")
+		add("The registration policy is ", p.Name, " until ", clock(p.Until), ", and then ", p.Then, ".")
 	} else if p != nil {
 		add("The registration policy is ", p.Name, ".")
 	}

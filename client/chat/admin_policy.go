@@ -14,7 +14,8 @@ import (
 // Policy is a registration policy.
 type Policy struct {
 	Name  string // one of Policies
-	Until int64  // when the policy reverts to open, in Unix milliseconds; 0 if never
+	Until int64  // when the policy ends, in Unix milliseconds; 0 if never
+	Then  string // the Name of the policy that returns at Until
 
 	MinAge time.Duration // how long an account counts as new; 0 for the default, a day
 }
@@ -66,6 +67,7 @@ func parsePolicy(text string) *Policy {
 	policy := &Policy{Name: name, MinAge: stored.MinAge}
 	if !stored.Until.IsZero() {
 		policy.Until = stored.Until.UnixMilli()
+		policy.Then = strings.Replace(stored.Next().State, registration.Closed, closedPolicy, 1)
 	}
 	return policy
 }

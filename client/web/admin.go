@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -116,7 +117,8 @@ type adminPanel struct {
 	Audit            []adminEntry
 	Space            []chat.SpaceRow
 	Policies         []policyChoice
-	PolicyEnds       string // when the registration policy reverts to open, if it does
+	PolicyEnds       string // when a temporary registration policy ends
+	NextPolicy       string // the title of the policy that returns then
 	LastBackup       string // empty if there is none
 	Problems         []string
 	Reported         *reportedMessage
@@ -214,6 +216,8 @@ func (s *session) adminPanel() adminPanel {
 		p.Policies = policyChoices(*r.Policy, p.Server.Private)
 		if r.Policy.Until != 0 {
 			p.PolicyEnds = s.dateAndTime(r.Policy.Until)
+			next := policyChoices(chat.Policy{Name: r.Policy.Then}, p.Server.Private)
+			p.NextPolicy = next[slices.IndexFunc(next, func(c policyChoice) bool { return c.Selected })].Title
 		}
 	}
 	p.Problems, p.Space = r.Problems, r.Space

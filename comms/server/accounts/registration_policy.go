@@ -25,7 +25,7 @@ const policyKey = "@door"
 func ParsePolicy(text string) (policy Policy, ok bool) { return registration.Parse(text) }
 
 // changePolicy parses a new registration policy and returns the record to store for it.
-func (*Directory) changePolicy(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
+func (d *Directory) changePolicy(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	policy, ok := ParsePolicy(c.Value)
 	if !ok {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid registration policy; see px registration --help"}
@@ -33,20 +33,18 @@ func (*Directory) changePolicy(c comms.ChangeName, now time.Time) (fact comms.Fa
 	if policy.For != 0 {
 		policy.Until, policy.For = now.Add(policy.For), 0
 	}
-	return comms.Fact{Key: policyKey, Value: policy.String()}, nil
-}
-
-// effectiveAt returns the policy in effect at the given time.
-func effectiveAt(policy Policy, now time.Time) Policy {
-	if policy.State == "" || !policy.Until.IsZero() && now.After(policy.Until) {
-		return Policy{State: PolicyOpen, MinAge: registration.DefaultMinAge}
+	policy.Then = nil
+	// A temporary policy returns to whichever would be in effect just after its end.
+	then := d.policyAt(now).At(policy.Until.Add(time.Millisecond))
+	if !policy.Until.IsZero() && then != policy.Next() {
+		policy.Then = &then
 	}
-	return policy
+	return comms.Fact{Key: policyKey, Value: policy.String()}, nil
 }
 
 // reopenHint returns the end of a rejection message, which says when the policy expires or who can change it.
 func reopenHint(policy Policy, now time.Time) string {
-	if policy.Until.IsZero() {
+	if policy.Until.IsZero() || policy.Next().State == policy.State {
 		return "; ask an operator for access"
 	}
 	return " for the next " + comms.InWords(policy.Until.Sub(now))
@@ -56,10 +54,14 @@ func reopenHint(policy Policy, now time.Time) string {
 func (d *Directory) Policy() Policy { return d.policyAt(time.Now()) }
 
 func (d *Directory) policyAt(now time.Time) Policy {
-	if policy := d.policy.Load(); policy != nil && !policy.countdown.isOver() {
-		return effectiveAt(policy.Policy, now)
+	switch policy := d.policy.Load(); {
+	case policy == nil:
+		return Policy{}.At(now)
+	case policy.countdown.isOver():
+		return policy.Next().At(now)
+	default:
+		return policy.At(now)
 	}
-	return effectiveAt(Policy{}, now)
 }
 
 // CheckPolicy returns nil if the registration policy lets the user post. The key is "" for a guest. It is called for

@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,6 +43,7 @@ func TestRegistrationPolicyControlsPostingAndRegistration(t *testing.T) {
 		{"known young:600000", "bot old hour-old olga", " bad_code "},
 		{"invited", "bot old invited olga", "name_taken bad_code "},
 		{"shut", "bot old olga", "name_taken name_taken "},
+		{"open", "guest bot old hour-old invited olga", " bad_code "},
 		{fmt.Sprint("shut until:", now.Add(-time.Minute).UnixMilli()), "guest bot old hour-old invited olga", " bad_code "},
 	} {
 		if err := applyChanges(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.SetDoor, Value: test.door}); err != nil {
@@ -133,6 +135,38 @@ func TestTimedPolicyUsesShardClock(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%q: got %q, want %q", value, got, want)
+		}
+	}
+}
+
+func TestTemporaryPolicyReturnsToThePreviousOne(t *testing.T) {
+	const hour, twoHours = " for:3600000", " for:7200000"
+	for name, c := range map[string]struct {
+		policies []string
+		want     string // the policies after 30, 90 and 150 minutes
+	}{
+		"a new server":          {[]string{"shut" + hour}, "shut open open"},
+		"invitations only":      {[]string{"invited", "shut" + hour}, "shut invited invited"},
+		"open for an event":     {[]string{"shut", "open" + hour}, "open shut shut"},
+		"with a minimum age":    {[]string{"known young:5", "shut" + hour}, "shut known young:5 known young:5"},
+		"repeated":              {[]string{"invited", "shut" + hour, "shut" + hour}, "shut invited invited"},
+		"extended":              {[]string{"invited", "shut" + hour, "shut" + twoHours}, "shut shut invited"},
+		"within a longer one":   {[]string{"invited", "known" + twoHours, "shut" + hour}, "shut known invited"},
+		"replaced permanently":  {[]string{"invited", "shut" + hour, "known"}, "known known known"},
+		"a request cannot pick": {[]string{"invited", "shut" + hour + " then:0"}, "shut invited invited"},
+	} {
+		d, now := New(), time.Now()
+		for _, policy := range c.policies {
+			applyAt(d, now, serverChange(comms.SetDoor, policy))
+		}
+		d = reloaded(t, d)
+		var got []string
+		for _, minutes := range []time.Duration{30, 90, 150} {
+			policy := d.policyAt(now.Add(minutes * time.Minute))
+			got = append(got, Policy{State: policy.State, MinAge: policy.MinAge}.String())
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
