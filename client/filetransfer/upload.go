@@ -1,6 +1,7 @@
 package filetransfer
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -78,7 +79,7 @@ func splitArguments(args string) (paths []string, comment string) {
 	return paths, strings.TrimSpace(comment)
 }
 
-// uploadPath uploads a regular file, and returns its record.
+// uploadPath uploads a regular file without the location at which it was recorded, and returns its record.
 func uploadPath(ctx context.Context, s *client.Session, room, path string, progress func(Progress)) (client.Pending, error) {
 	switch info, err := os.Stat(path); {
 	case errors.Is(err, fs.ErrNotExist):
@@ -93,8 +94,15 @@ func uploadPath(ctx context.Context, s *client.Session, room, path string, progr
 		return client.Pending{}, err
 	}
 	defer f.Close()
-	name := filepath.Base(path)
-	return s.Upload(ctx, client.Upload{Room: room, Name: name, Content: f, Progress: func(done, total int64) {
+	content, err := io.ReadAll(io.LimitReader(f, s.Server().FileSizeLimit()+1))
+	if err != nil {
+		return client.Pending{}, err
+	}
+	if err := s.Server().CheckFileSize(int64(len(content))); err != nil {
+		return client.Pending{}, err
+	}
+	name, cleaned := filepath.Base(path), bytes.NewReader(withoutLocation(content))
+	return s.Upload(ctx, client.Upload{Room: room, Name: name, Content: cleaned, Progress: func(done, total int64) {
 		progress(Progress{Verb: "uploading", Name: name, Done: done, Total: total})
 	}})
 }

@@ -104,7 +104,7 @@ func splitForm(text, charset string) (fields []*value) {
 		}
 		fields, rest = append(fields, field), strings.TrimPrefix(rest[end:], "&")
 	}
-	if !known {
+	if !known && !slices.ContainsFunc(fields, hasCredential) { // As plain text, a credential would not be masked.
 		return nil
 	}
 	return fields

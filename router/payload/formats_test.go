@@ -54,6 +54,10 @@ func TestNothingIsDroppedOrAltered(t *testing.T) {
 		{"carriage returns", "", `{"title":"T","message":"a\rb","state":"10%\rdone\n"}`, "*T*\na\nb\nstate:\ndone"},
 
 		{"an unencoded payload", "/" + form, `payload={"text": "100% C++ &title=x"}`, "100% C++ &title=x"},
+		{"credentials without a text", "", `{"event":"order","token":"t","db":[{"Client_Secret":"s","private-key":{"pem":"k"}}]}`,
+			"event: order\ntoken: …\ndb:\n  -\n    Client_Secret: …\n    private-key: …"},
+		{"credentials in an array", "", `[{"id":1,"password":"p"}]`, "id: 1\npassword: …"},
+		{"credentials in a form without a text", "/" + form, "event=order&api_key=k", "event: order\napi_key: …"},
 		{"a payload among fields", "/" + form, `token=t&payload={"text":"a&b=c"}&host=db1`, "a&b=c\nhost: db1"},
 		{"a payload without a type", "", "payload={\"text\":\"a\nb\"}", "a\nb"},
 		{"an unencoded form", "/" + form, "title=Q&A&message=50% done & rising&host=db%201", "*Q&A*\n50% done & rising\nhost: db 1"},

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"regexp"
+	"slices"
 	"strings"
 )
 
 // credentialKey matches the names of fields that authenticate the sender to another service.
-var credentialKey = regexp.MustCompile(`(?i)^(?:(?:access|api|auth)[_-]?)?(?:token|secret|password)$|^api[_-]?key$|^authorization$`)
+var credentialKey = regexp.MustCompile(
+	`(?i)(?:token|secret|password|passwd|passphrase|authorization|(?:access|api|private|secret)[_-]?key)$`)
 
 // formatKeyValues displays a value as "key: value" lines, with nested values indented. Strings are not escaped or
 // converted.
@@ -45,12 +47,16 @@ func appendOutline(b []byte, v *value, indent string) []byte {
 	return b
 }
 
-// formatUnknownJSON displays JSON in which no field is known.
+// hasCredential reports whether formatKeyValues would mask anything in a value.
+func hasCredential(v *value) bool {
+	return credentialKey.MatchString(v.key) || slices.ContainsFunc(v.items, hasCredential)
+}
+
+// formatUnknownJSON displays JSON in which no field is known. It stays as it is, unless it has a credential, or escapes
+// that would make its strings unreadable.
 func formatUnknownJSON(raw []byte) string {
-	if bytes.ContainsRune(raw, '\\') { // escapes would make the strings unreadable
-		if root, err := parseJSON(raw); err == nil {
-			return formatKeyValues(root)
-		}
+	if root, err := parseJSON(raw); err == nil && (hasCredential(root) || bytes.ContainsRune(raw, '\\')) {
+		return formatKeyValues(root)
 	}
 	var b bytes.Buffer
 	if len(raw) <= 2000 && json.Indent(&b, raw, "", "  ") == nil {

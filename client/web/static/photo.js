@@ -2,7 +2,7 @@
 //
 // The metadata is overwritten in place, so the pixels, the orientation and the colour profile stay as they are, and no
 // offset in the file changes. Exif and XMP are found by their signatures, which works for JPEG, WebP, HEIC, AVIF, JPEG XL
-// and TIFF, and for the further pictures that phones embed in a photo.
+// and TIFF, and for the further pictures that phones embed in a photo. client/filetransfer/location.go has the same rules.
 
 const pictureSignature = /^(\xff\xd8\xff|\x89PNG|RIFF....WEBP|....ftyp|....JXL |II\*\0|MM\0\*)/s
 /** The size of each TIFF field type, in bytes. */

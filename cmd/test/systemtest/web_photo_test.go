@@ -9,9 +9,13 @@ import (
 	"image"
 	"image/jpeg"
 	"image/png"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
+	"positivity-exchange/client"
+	"positivity-exchange/client/filetransfer"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -54,9 +58,11 @@ func mp4Box(kind, content string) []byte {
 func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 	testlevel.Long(t)
 	const room = "web-photos"
-	c := useSharedCluster(t, room)
+	c := useSharedCluster(t, room, "terminal-photos")
 	t.Parallel()
 	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#"+room, "web-photographer")
+	terminal := registerUsers(t, c.router, "terminal-photographer")["terminal-photographer"]
+	drainEvents(terminal)
 
 	var plainJPEG, plainPNG bytes.Buffer
 	picture := image.NewGray(image.Rect(0, 0, 40, 1200)) // wide once it is turned
@@ -98,6 +104,9 @@ func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 		if err != nil || len(cleaned) == 0 || bytes.Contains(cleaned, []byte("LATITUDE")) || bytes.Contains(cleaned, []byte("48.8577")) {
 			t.Errorf("%s still has its location (%v): %q", name, err, cleaned)
 		}
+		if got := uploadAsTerminal(t, terminal, test.file); !bytes.Equal(got, cleaned) {
+			t.Errorf("%s: /upload stores %q, want the browser's %q", name, got, cleaned)
+		}
 		if !test.isDecoded {
 			continue
 		}
@@ -125,4 +134,29 @@ func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 	if !bytes.Equal(download(1), notes) {
 		t.Error("a file that is no picture was changed")
 	}
+	if !bytes.Equal(uploadAsTerminal(t, terminal, notes), notes) {
+		t.Error("/upload has changed a file that is no picture")
+	}
+}
+
+// uploadAsTerminal shares a file as /upload does, and returns what the cluster has stored.
+func uploadAsTerminal(t *testing.T, s *client.Session, content []byte) []byte {
+	t.Helper()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx, path, room := testContext(t), filepath.Join(t.TempDir(), "file"), "terminal-photos"
+	must(os.WriteFile(path, content, 0o600))
+	postAll(t, s, room)
+	records, err := filetransfer.UploadPaths(ctx, s, room, path, func(filetransfer.Progress) {})
+	must(err)
+	message, err := s.SendRecord(ctx, records[0])
+	must(err)
+	var stored bytes.Buffer
+	_, err = s.Download(ctx, room, message.Seq, &stored, nil)
+	must(err)
+	return stored.Bytes()
 }

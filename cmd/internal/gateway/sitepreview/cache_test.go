@@ -139,7 +139,8 @@ func TestOnlyAllowedLinksAreRequested(t *testing.T) {
 		"http://public.test@unlisted.test/", "http://ada:pass@public.test/", "http://publİc.test/", "http://203.0.113.1/",
 		"http://10.1.0.5/", "http://10.2.0.7/", "ftp://public.test/", "http://public.test/" + strings.Repeat("a", maxURLBytes),
 		"http://public.test/?reset_token=1", "http://public.test/?a=1&code=2", "http://public.test/password-reset/1",
-		"http://public.test/verify?t=1",
+		"http://public.test/verify?t=1", "http://public.test/?%74oke%6E=1", "http://public.test/?a=%zz&user%5Btoken%5D=1",
+		"http://public.test/?next=%2Fin%3Ftoken%3D1", "http://public.test/?next=%252Fin%253Fcode%253D1", "http://public.test/?to=%2Freset%2F1",
 	} {
 		redirect := func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, url, http.StatusFound) }
 		withNetwork(t, redirect, func(n *fakeNetwork) {

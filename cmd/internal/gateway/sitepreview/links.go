@@ -26,7 +26,9 @@ const maxURLBytes = 2048
 var (
 	oneTimePath = regexp.MustCompile(
 		`(?i)/(activate|confirm(ation)?|invit(e|ations?)|magic.?link|(password.)?reset(.password)?|unsubscribe|verify)(/[^?]|/?\?.)`)
-	oneTimeQuery = regexp.MustCompile(`(?i)([^&?=]*(?:auth|code|jwt|key|nonce|otp|password|pwd|secret|sig|signature|ticket|token))=`)
+	oneTimeQuery = regexp.MustCompile(
+		`(?i)([^&?=]*(?:auth|code|jwt|key|nonce|otp|password|pwd|secret|sig|signature|ticket|token))[\[\]\d]*=`)
+	percentEscape = regexp.MustCompile(`%[[:xdigit:]]{2}`)
 	// publicParameter matches the parameters of Confluence, Jira and Bamboo that only select a page.
 	publicParameter = regexp.MustCompile(`(?i)^(build|issue|plan|project|selectedProject|space)Key$`)
 
@@ -102,15 +104,27 @@ func (c *Cache) checkLink(link string) error {
 		return errors.New("--preview-host does not list the host and port")
 	case u.User != nil:
 		return errors.New("the URL contains credentials")
-	case oneTimePath.MatchString(u.Path + "?" + u.RawQuery):
+	case oneTimePath.MatchString(decodeFully(u.Path + "?" + u.RawQuery)):
 		return errors.New("the path looks like that of a one-time link")
 	}
-	for _, match := range oneTimeQuery.FindAllStringSubmatch(u.RawQuery, -1) {
+	for _, match := range oneTimeQuery.FindAllStringSubmatch(decodeFully(u.RawQuery), -1) {
 		if name := match[1]; !publicParameter.MatchString(name) {
 			return fmt.Errorf("the parameter %.32q may contain a secret", name)
 		}
 	}
 	return nil
+}
+
+// decodeFully removes all levels of percent-encoding, because a parameter may hold another URL. Unlike
+// url.QueryUnescape, it continues after an invalid escape.
+func decodeFully(text string) string {
+	for percentEscape.MatchString(text) {
+		text = percentEscape.ReplaceAllStringFunc(text, func(escape string) string {
+			decoded, _ := url.PathUnescape(escape) // The pattern matches only valid escapes.
+			return decoded
+		})
+	}
+	return text
 }
 
 func isASCII(text string) bool {
