@@ -9,6 +9,9 @@ type ServerInfo struct {
 	Setup    bool   `json:"setup,omitempty"`    // this user has used the setup invitation, and has yet to send FinishSetup
 	External bool   `json:"external,omitempty"` // this user has an external account; see Profile.External
 
+	CanUnregister bool `json:"can_unregister,omitempty"` // UnclaimName would succeed for this user
+	CannotInvite  bool `json:"cannot_invite,omitempty"`  // the server's settings or the account's age prevent invitations
+
 	SignOn string `json:"sso,omitempty"` // if single sign-on is required, the URL at which users sign in
 	// SignOnExpires is when this user's sign-in expires, in Unix milliseconds. It is 0 until the user should renew it.
 	SignOnExpires int64 `json:"sso_expires,omitempty"`

@@ -20,8 +20,11 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	case request.Code != "" && result.Claimed:
 		news, c.login.showWelcome = "logged in as "+name+" on this device", result.firstDevice
 	case result.Claimed:
-		undo := c.st.Advice("use /unregister", "choose “Undo registration” in Settings")
-		news, c.login.showWelcome = name+" is now registered to you. If you mistyped the name, "+undo+".", !request.Claim
+		news, c.login.showWelcome = name+" is now registered to you.", !request.Claim
+		// The router may not have read the new account yet. On a public server, what has just worked will work again.
+		if server := result.Session.Server(); server.CanUnregister || !server.Private {
+			news += " If you mistyped the name, " + c.st.Advice("use /unregister", "choose “Undo registration” in Settings") + "."
+		}
 	case name == "":
 		news, c.login.showWelcome = c.guestNotice(), true
 	case request.Claim && result.ClaimErr != nil:

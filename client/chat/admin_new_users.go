@@ -3,11 +3,13 @@ package chat
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
@@ -68,7 +70,7 @@ func (a Admin) defaultRooms(ctx context.Context, first, rest string) (r AdminRes
 	case "":
 		rooms = strings.Fields(a.Session.Server().DefaultRooms)
 	case "off":
-		err = a.setDefaultRooms(ctx, nil)
+		_, err = a.setDefaultRooms(ctx, nil)
 	default:
 		var public []comms.Room
 		if public, err = query.Rooms(ctx, a.Session.Rooms, ""); err != nil {
@@ -77,7 +79,7 @@ func (a Admin) defaultRooms(ctx context.Context, first, rest string) (r AdminRes
 		if rooms, err = (state.State{}).WithRooms(public).FindRooms(typed); err != nil {
 			return r, err
 		}
-		err = a.setDefaultRooms(ctx, rooms)
+		rooms, err = a.setDefaultRooms(ctx, rooms)
 	}
 	if len(rooms) == 0 {
 		return AdminResult{Notice: "New users start in #" + state.General + " only."}, err
@@ -85,12 +87,19 @@ func (a Admin) defaultRooms(ctx context.Context, first, rest string) (r AdminRes
 	return AdminResult{Notice: "New users also start in #" + strings.Join(rooms, ", #") + "."}, err
 }
 
-func (a Admin) setDefaultRooms(ctx context.Context, rooms []string) error {
+// setDefaultRooms stores the rooms, and returns them without those that were deleted while they were default rooms.
+func (a Admin) setDefaultRooms(ctx context.Context, rooms []string) (stored []string, err error) {
+	current := strings.Fields(a.Session.Server().DefaultRooms)
 	for _, room := range rooms {
-		if _, err := a.Session.Facts(ctx, room); err != nil {
-			return fmt.Errorf("#%s cannot be a default room: %w", room, err)
+		_, err := a.Session.Facts(ctx, room)
+		refused, isRefused := errors.AsType[*client.RefusedError](err)
+		switch isDeleted := isRefused && refused.Reason == comms.ReasonClosed; {
+		case err == nil:
+			stored = append(stored, room)
+		case !isDeleted || !slices.Contains(current, room):
+			return nil, fmt.Errorf("#%s cannot be a default room: %w", room, err)
 		}
 	}
-	change := comms.ChangeName{User: a.Session.User(), Do: comms.SetDefaultRooms, Value: strings.Join(rooms, " ")}
-	return a.Session.ChangeName(ctx, change)
+	change := comms.ChangeName{User: a.Session.User(), Do: comms.SetDefaultRooms, Value: strings.Join(stored, " ")}
+	return stored, a.Session.ChangeName(ctx, change)
 }

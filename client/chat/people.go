@@ -291,9 +291,11 @@ func describeUnreached(ctx context.Context, s *client.Session, profiles *people.
 	}
 	settings := roles.In(facts)
 	members := append(settings.Users(comms.RoleMember, comms.RoleOwner), settings.Returning()...)
-	var unknown, outsiders, externals, notices []string
+	var unknown, unreachable, outsiders, externals, notices []string
 	for _, name := range names {
 		switch i := slices.IndexFunc(accounts, func(p comms.Profile) bool { return p.User == name }); {
+		case profiles.Get(name).Unreachable:
+			unreachable = append(unreachable, name)
 		case i < 0:
 			unknown = append(unknown, "@"+name)
 		case comms.IsPrivate(room) && !slices.Contains(members, name):
@@ -304,6 +306,9 @@ func describeUnreached(ctx context.Context, s *client.Session, profiles *people.
 	}
 	if unknown != nil {
 		notices = append(notices, "no account is named "+strings.Join(unknown, " or ")+", so that mention reaches nobody")
+	}
+	if unreachable != nil {
+		notices = append(notices, "your mention does not reach "+strings.Join(unreachable, ", ")+", who cannot read messages")
 	}
 	if outsiders != nil {
 		notices = append(notices, "only members can see your message, so it does not reach "+strings.Join(outsiders, ", "))

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/people"
 	"positivity-exchange/comms"
 )
 
@@ -19,7 +20,8 @@ func TestSenderLearnsWhichMentionsReachNobody(t *testing.T) {
 		}
 		f.Override = func(c comms.Command) comms.Event {
 			if q, is := c.(comms.ListPeople); is {
-				return comms.PeopleList{People: []comms.Profile{{User: "bob"}, {User: "cy"}, {User: "eve", External: true}}, Tag: q.Tag}
+				accounts := []comms.Profile{{User: "bob"}, {User: "cy"}, {User: "eve", External: true}, {User: "max", Blocked: true}}
+				return comms.PeopleList{People: accounts, Inactive: []string{"nia"}, Tag: q.Tag}
 			}
 			return nil
 		}
@@ -30,9 +32,10 @@ func TestSenderLearnsWhichMentionsReachNobody(t *testing.T) {
 			{"go", "bbo bob", "no account is named @bbo, so that mention reaches nobody"},
 			{"go", overlong, "no account is named @" + overlong + ", so that mention reaches nobody"},
 			{"go", "bob eve", "external users cannot see public rooms, so your message does not reach eve"},
+			{"go", "max nia", "your mention does not reach max, nia, who cannot read messages"},
 			{private, "bob cy eve", "only members can see your message, so it does not reach cy"},
 		} {
-			if got := describeUnreached(ctx, s, nil, c.room, strings.Fields(c.names)); got != c.want {
+			if got := describeUnreached(ctx, s, &people.Cache{}, c.room, strings.Fields(c.names)); got != c.want {
 				t.Errorf("%s in %s: got %q, want %q", c.names, c.room, got, c.want)
 			}
 		}

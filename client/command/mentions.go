@@ -42,10 +42,10 @@ func (r Resolver) describeMentions(typed string) (intent pending.Intent) {
 	if len(typed) > comms.MaxContent || st.Active == "" || state.IsConversation(st.Active) {
 		return intent
 	}
-	notified, outsiders := mentionedUsers(st, typed)
+	notified, outsiders, unreachable := mentionedUsers(st, typed)
 	missed, written := MissedUsers(st, typed)
 	team, withTeam := describeTeam(st, typed)
-	if notified == nil && outsiders == nil && missed == nil && team == "" {
+	if notified == nil && outsiders == nil && unreachable == nil && missed == nil && team == "" {
 		return intent
 	}
 	switch {
@@ -61,6 +61,9 @@ func (r Resolver) describeMentions(typed string) (intent pending.Intent) {
 	}
 	if outsiders != nil {
 		intent.Does += ". Not a member: " + r.fullNames(outsiders)
+	}
+	if unreachable != nil {
+		intent.Does += ". Cannot read messages: " + r.fullNames(unreachable)
 	}
 	intent.Does += r.describeAdditions(typed, notified)
 	switch {
@@ -95,7 +98,7 @@ func completesLastWord(typed, fix string) bool {
 }
 
 // mentionedUsers returns the known users whom a message mentions, by whether they can read the active room.
-func mentionedUsers(st state.State, text string) (notified, outsiders []string) {
+func mentionedUsers(st state.State, text string) (notified, outsiders, unreachable []string) {
 	readers := st.Current().Readers
 	for _, user := range append([]string{attention.Addressee(text)}, textformat.AtNames(text)...) {
 		isUser := user != "" && user != st.User && (st.KnowsUser(user) || st.IsListedMember(user))
@@ -104,14 +107,16 @@ func mentionedUsers(st state.State, text string) (notified, outsiders []string) 
 			isOutside = readers != nil && !readers.Has(user) && !st.Current().Returning.Has(user)
 		}
 		switch {
-		case !isUser || slices.Contains(notified, user) || slices.Contains(outsiders, user):
+		case !isUser || slices.Contains(slices.Concat(notified, outsiders, unreachable), user):
+		case st.Profiles.Get(user).Unreachable:
+			unreachable = append(unreachable, user)
 		case isOutside:
 			outsiders = append(outsiders, user)
 		default:
 			notified = append(notified, user)
 		}
 	}
-	return notified, outsiders
+	return notified, outsiders, unreachable
 }
 
 // describeAdditions returns the sentence that tells which of the notified users a message adds to a public room, or "".

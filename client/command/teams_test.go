@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -73,6 +74,32 @@ func TestInputTellsWhomAMessageAddsAndMisses(t *testing.T) {
 	crowd := "@" + strings.Join(s.MembersOf("all").Users, " @")
 	if got := resolved(t, s, crowd, pending.Sight{}).Does; !strings.HasPrefix(got, "Names 22 users, but px notifies only the first 20") {
 		t.Errorf("22 mentions: got %q", got)
+	}
+}
+
+// fixedDirectory gives the same response to every lookup.
+type fixedDirectory struct{ list comms.PeopleList }
+
+func (d fixedDirectory) People(context.Context, comms.ListPeople) (comms.PeopleList, error) {
+	return d.list, nil
+}
+
+func TestInputPromisesNoNotificationToUnreachableAccounts(t *testing.T) {
+	for name, eve := range map[string]comms.PeopleList{
+		"blocked or deleted":       {Inactive: []string{"eve"}},
+		"blocked, for an operator": {People: []comms.Profile{{User: "eve", Blocked: true}}},
+		"a stopped bot":            {People: []comms.Profile{{User: "eve", Bot: true, Owner: "bob", Stopped: true}}},
+		"only for webhooks":        {People: []comms.Profile{{User: "eve", Bot: true}}},
+	} {
+		s := stateInRoom("go").Apply(client.People{Room: "go", Users: []string{"eve"}, Count: 1})
+		s.Profiles = &people.Cache{}
+		if _, err := s.Profiles.Fetch(t.Context(), fixedDirectory{eve}, "eve"); err != nil {
+			t.Fatal(err)
+		}
+		const want = "Notifies nobody. Cannot read messages: eve"
+		if got := resolved(t, s, "@eve look", pending.Sight{}).Does; !strings.HasPrefix(got, want) {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
 	}
 }
 

@@ -43,14 +43,14 @@ func TestCacheFetchesEachUserOncePerMinute(t *testing.T) {
 			t.Fatalf("got %q at version %d, want %q at %d", got, c.Version(), wantName, wantVersion)
 		}
 	}
-	step(0, 3, "Ada King", 1)
-	step(refreshInterval-time.Second, 0, "Ada King", 1)
-	step(time.Second, 3, "Ada King", 1)
+	step(0, 3, "Ada King", 2)
+	step(refreshInterval-time.Second, 0, "Ada King", 2)
+	step(time.Second, 3, "Ada King", 2)
 	accounts, failure = nil, context.DeadlineExceeded
-	step(refreshInterval, 3, "Ada King", 1)
+	step(refreshInterval, 3, "Ada King", 2)
 	failure = nil
-	step(time.Second, 0, "Ada King", 1)
-	step(retryDelay, 3, "", 2)
+	step(time.Second, 0, "Ada King", 2)
+	step(retryDelay, 3, "", 4)
 }
 
 func TestSearchFindsOnlyCompleteUsernamesOnAPublicServer(t *testing.T) {

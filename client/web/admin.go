@@ -248,7 +248,7 @@ func (s *session) reportedMessage(m *chat.ReportedMessage) *reportedMessage {
 	shown := &reportedMessage{
 		Args: s.panel.admin.view, Author: oneLine(m.User), Text: markup.Excerpt(m.Record, comms.MaxContent),
 		Where: s.st.Label(m.Room) + " · " + s.dateAndTime(m.Time), Deleted: m.Deleted,
-		CanBlockAuthor: s.panel.admin.operator && !m.Taken && m.User != s.st.User,
+		CanBlockAuthor: s.panel.admin.operator && !m.Taken && m.User != s.st.User && !s.st.Profiles.Get(m.User).Operator,
 	}
 	if l, loaded := s.st.Current().MessageOf(s.panel.Seq); loaded {
 		if report, ok := chat.ParseReport(&s.st, l); ok && report.Author != m.User {

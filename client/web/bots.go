@@ -16,6 +16,7 @@ import (
 // botsDialog is the state of the dialog "bots". Its controls send the arguments of /bot, or one of these:
 //
 //	show VIEW [NAME]   selects a view of bots.html
+//	new NAME [TEXT]    is like create, but rejects an existing bot
 //	own-webhook        creates a webhook that posts to the active room under the user's name
 //	revoke-own NAME    revokes such a webhook
 type botsDialog struct {
@@ -69,10 +70,13 @@ func (s *session) manageBots(args string) {
 
 // botRequest returns the function that applies the arguments of a control.
 func (s *session) botRequest(args string) (botadmin.Request, func(context.Context) (botadmin.Result, error)) {
-	request, err := command.ParseBot(s.st, args)
-	request.Web = s.opts.Web
-	cluster, room := s.chat.Session(), s.st.Active
 	do, name, _ := strings.Cut(args, " ")
+	if do == "new" {
+		args = botadmin.Create + " " + name
+	}
+	request, err := command.ParseBot(s.st, args)
+	request.Web, request.MustBeNew = s.opts.Web, do == "new"
+	cluster, room := s.chat.Session(), s.st.Active
 	return request, func(ctx context.Context) (botadmin.Result, error) {
 		switch {
 		case do == "own-webhook":

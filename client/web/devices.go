@@ -21,14 +21,14 @@ type accountPanel struct {
 	Passkeys []device
 	WebPush  bool // the cluster sends notifications to browsers
 
-	SSO         string // see Handler.ssoURL
-	Identity    string // see comms.DeviceList.Identity
-	SSORequired bool
-	SSOAdvice   string // for revoking a device; empty without an identity
+	SSO       string // see Handler.ssoURL
+	Identity  string // see comms.DeviceList.Identity
+	SSOAdvice string // for revoking a device; empty without an identity
 
 	HasScheduled bool // signing out may return scheduled messages
 
 	Operator   bool
+	CanInvite  bool
 	Recoveries []string // by operators, as sentences
 }
 
@@ -43,7 +43,7 @@ func (s *session) accountPanel() accountPanel {
 	p := accountPanel{User: s.st.User, Face: s.face(s.st.User), Guest: !s.chat.Session().Own()}
 	p.Operator = s.panel.operator
 	p.HasScheduled = slices.ContainsFunc(s.st.Personal.Scheduled(), s.st.WillBePosted)
-	p.SSO, p.Identity, p.SSORequired = s.handler.ssoURL(), oneLine(s.panel.identity), s.st.Server.SignOn != ""
+	p.SSO, p.Identity, p.CanInvite = s.handler.ssoURL(), oneLine(s.panel.identity), !s.st.Server.CannotInvite
 	if p.Identity != "" {
 		p.SSOAdvice = signon.RevokeAdvice
 	}

@@ -103,7 +103,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	}
 	switch {
 	case l.Seq == 0 && l.Text() == welcome:
-		out.Kind, out.Face = "welcome", s.face(st.User)
+		out.Kind, out.Face, out.Text = "welcome", s.face(st.User), unregisterQuestion(st.Server)
 		return out
 	case l.Seq == 0:
 		out.Kind, out.Text = "output", st.Describe(l)

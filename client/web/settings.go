@@ -13,6 +13,7 @@ import (
 // settingsPanel has those of the user's settings that apply to a browser.
 type settingsPanel struct {
 	Sound, Hour12, UnreadFirst, ByName, Hidden, Guest bool
+	Unregister                                        string // see unregisterQuestion
 	Highlight, Zone                                   string
 	Ignored                                           []face
 }
@@ -28,7 +29,19 @@ func (s *session) settingsPanel() settingsPanel {
 		UnreadFirst: s.st.NewFirst && !personal.SortsByName(), ByName: personal.SortsByName(),
 		Highlight: strings.Join(config.Highlight, ", "), Zone: personal.TimeZone(),
 		Hidden: personal.Has(comms.Fact{Key: comms.FactHidden, Value: "yes"}), Ignored: ignored,
+		Unregister: unregisterQuestion(s.st.Server),
 	}
+}
+
+// unregisterQuestion returns the confirmation for undoing a registration, or "" if the server would reject that.
+func unregisterQuestion(server comms.ServerInfo) string {
+	switch {
+	case !server.CanUnregister:
+		return ""
+	case server.Private && server.SignOn == "":
+		return "Give up this name and choose another? If you joined with an invitation, you need its link again."
+	}
+	return "Give up this name and choose another?"
 }
 
 // dndPanel has the controls of do not disturb.
@@ -113,7 +126,7 @@ func (s *session) roomPanel() roomPanel {
 	p.Topic, p.CanSetTopic = oneLine(r.Description), mayChangeTopic && r.Posting.Refusal == ""
 	_, isDelegated := state.StatusOf(s.panel.facts, s.st.User)
 	p.Manages = p.Owner && !p.Direct
-	hasInvitations := s.st.Server.Private && s.st.Server.SignOn == ""
+	hasInvitations := s.st.Server.Private && !s.st.Server.CannotInvite
 	p.CanInviteExternal = hasInvitations && p.Manages && s.panel.operator && comms.IsPrivate(r.Name)
 	p.CanDelete = p.Manages && s.setting(comms.FactRole+s.st.User) == comms.RoleOwner && !isDelegated
 	if s.st.HasMembership(r.Name) {

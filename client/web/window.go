@@ -38,6 +38,7 @@ type preferences struct {
 	ignored, config string
 	zone            *time.Location
 	callURL         string
+	canUnregister   bool
 }
 
 // rowInputs is everything that a row is rendered from, except files, previews and the further parts of a long message.
@@ -137,7 +138,10 @@ func (s *session) renderRows() (older, newer bool) {
 		view: r.View, profiles: s.sent.rowProfilesVersion, own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
 		screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows, pinChanges: s.pins.changes,
 		isGroup: r.IsGroup(), previews: s.st.Previews, siteChanges: s.sites.changes, reach: s.readerReach(),
-		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location(), s.st.Server.CallURL},
+		preferences: preferences{
+			strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location(),
+			s.st.Server.CallURL, s.st.Server.CanUnregister,
+		},
 	}
 	_, inputs.holeEnd, _ = r.Hole()
 	for item := range r.Activity {

@@ -38,7 +38,8 @@ func userCommand() *cli.Command {
 				UsageText: "px user unregister [OPTIONS] NAME\nexample: px user unregister adda",
 				Description: "Removes the account, so that anyone can register the name again. You can unregister an account only during the " +
 					"first hour after its registration. The account must have only one device, and no messages or other activity in any room. " +
-					"The account must also have no role, private room or invitation.",
+					"The account must also have no role, private room or invitation. px also rejects the command if you could not " +
+					"register another name: on a private server, your invitation must have a use left.",
 				Flags: []cli.Flag{routerFlag()}, Action: withAccountName(unregisterUser),
 			}, {
 				Name: "recover", Usage: "revoke all devices of a user and print a recovery code",

@@ -262,3 +262,44 @@ func readWithToken(ctx context.Context, s *client.Session, room string) error {
 	}
 	return nil
 }
+
+func TestAdministrationOffersOnlyWhatWorks(t *testing.T) {
+	t.Parallel()
+	c := startTeam(t, t.TempDir(), []string{"s1"})
+	olga, ctx := registerUsers(t, c.router, "olga")["olga"], t.Context()
+	drainEvents(olga)
+	c.admin("operator add", "olga")
+	run := func(line string) (r chat.AdminResult) {
+		t.Helper()
+		await(t, "/admin "+line, func() bool {
+			var err error
+			r, err = chat.Admin{Session: olga}.Run(ctx, line)
+			return err == nil
+		})
+		return r
+	}
+
+	t.Log("a deleted default room does not block the others")
+	c.must(errors.Join(olga.Create(ctx, "old", ""), olga.Create(ctx, "new", "")))
+	run("rooms old")
+	await(t, "the default room", func() bool { return olga.Server().DefaultRooms == "old" })
+	c.must(olga.SetFact(ctx, "old", comms.Fact{Key: comms.FactClosed, Value: "yes"}))
+	if got, want := run("rooms old, new").Notice, "New users also start in #new."; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	t.Log("/bot create does not rename an existing bot")
+	out, err := linkDeviceThatMayFail(t, pxBinary(), c.router, olga)("/bot create helpbot Help\n/bot create helpbot Deploys\n",
+		"client", "--router", c.router, "--user", "olga", "--room", "general")
+	if !strings.Contains(out, "you already have a bot named helpbot") {
+		t.Errorf("got %q, %v; want a rejection", out, err)
+	}
+
+	t.Log("invitations return when a temporary closure ends")
+	c.admin("registration", "closed")
+	await(t, "the end of invitations", func() bool { return olga.Server().CannotInvite })
+	c.admin("registration", "invited")
+	c.admin("registration", "--for", "2s", "closed")
+	await(t, "the previous policy", func() bool { return run("policy").Policy.Name == "invited" && !olga.Server().CannotInvite })
+	run("invitations create")
+}

@@ -295,7 +295,7 @@ func TestPrivateServer(t *testing.T) {
 	}
 	awaitOutput(t, home, exitFailed, "is private", "rooms", "--router", addr)
 
-	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(run("", "invite --uses 3"))
+	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(run("", "invite --uses 4"))
 	link := access.InvitationLink("https://chat.example.org", code)
 	gateway := startGateway(t, &cluster{dir: dir, router: addr})
 	known, knownErr := sshWithCode(t, gateway, "zelda", "")
@@ -318,6 +318,8 @@ func TestPrivateServer(t *testing.T) {
 	defer eve.Close()
 	eve.Unclaim(t.Context()) //nolint:errcheck // the router may disconnect the session before it responds
 	awaitRevocation(t, eve)
+	awaitOutput(t, home, 0, "", "user", "register", "--router", addr, "--code", code, "eva")
+	awaitOutput(t, home, exitFailed, "could not register another name", "user", "unregister", "--router", addr, "eva")
 	awaitOutput(t, home, exitFailed, "already been used", "user", "register", "--router", addr, "--code", code, "eve")
 	for what, code := range map[string]string{"no code": "", "a wrong code": comms.NewDeviceCode(), "a used code": code} {
 		opts := client.Options{Routers: []string{addr}, User: "tia", Key: newKey(t), Claim: code != "", Code: code}

@@ -151,4 +151,8 @@ func TestDeletedBotNeverReturns(t *testing.T) {
 			t.Errorf("%s by %s: got %q", c.Do, c.By, got)
 		}
 	}
+	name := asUser("ada", comms.RetireBot, "").User
+	if list, err := d.People(comms.ListPeople{Users: []string{name}}, true); err != nil || len(list.People) != 0 {
+		t.Errorf("an operator gets %+v, %v; want no account to unblock", list, err)
+	}
 }

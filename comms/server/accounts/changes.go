@@ -32,6 +32,7 @@ func (l *changeLog) add(name string) {
 type State struct {
 	applied    comms.Position
 	deadline   int64
+	policy     string // A temporary policy ends without a record.
 	general    uint64
 	registered int
 }
@@ -41,7 +42,7 @@ func (d *Directory) State() State {
 	deadline := d.nextDeadline(time.Now())
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return State{d.applied, deadline, d.changes.general, len(d.changes.registered)}
+	return State{d.applied, deadline, d.Policy().State, d.changes.general, len(d.changes.registered)}
 }
 
 // Concerned is a set of users. Its zero value has all.
@@ -57,7 +58,7 @@ func (d *Directory) ConcernedSince(earlier State) Concerned {
 	now := d.State()
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	isSameMode := now.deadline == earlier.deadline
+	isSameMode := now.deadline == earlier.deadline && now.policy == earlier.policy
 	if !isSameMode || d.changes.general != earlier.general {
 		return Concerned{}
 	}

@@ -200,6 +200,17 @@ func Inviter(c comms.ChangeName) string {
 	return c.User
 }
 
+// checkInviting returns an error if the server's settings would keep any new invitation from working.
+func (d *Directory) checkInviting(now time.Time) error {
+	switch signOn := d.settings().signOn; {
+	case signOn.IsOn():
+		return notAllowed("this server requires single sign-on, so it has no invitations: new users open " + signOn.URL)
+	case d.policyAt(now).State == PolicyClosed:
+		return notAllowed("registration is closed, so an invitation would not work; an operator must first change the registration policy")
+	}
+	return nil
+}
+
 // invite validates a new invitation and returns the record to store for it. New accounts cannot invite, or one abuser
 // could create an exponentially growing number of accounts.
 func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
@@ -214,8 +225,8 @@ func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		return fact, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("an invitation must allow 1 to %d uses", MaxInvitationUses)}
 	case known: // A retry after a lost response.
 		return fact, nil
-	case d.settings().signOn.IsOn():
-		return fact, notAllowed("this server requires single sign-on, so it has no invitations: new users open " + d.settings().signOn.URL)
+	case d.checkInviting(now) != nil:
+		return fact, d.checkInviting(now)
 	case created.room != "" && !asOperator:
 		return fact, ErrNotOperator
 	case created.room != "" && !d.isPrivate():

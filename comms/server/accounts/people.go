@@ -57,7 +57,7 @@ func (d *Directory) page(names []string, q comms.ListPeople, forOperator bool) (
 		if e.Name != name || !e.Claimed || !matches(e) {
 			continue
 		}
-		if e.Deleted || (e.isBlocked() && !forOperator) {
+		if e.Deleted || e.isRetired() || (e.isBlocked() && !forOperator) {
 			if len(q.Users) > 0 {
 				list.Inactive = append(list.Inactive, name)
 			}

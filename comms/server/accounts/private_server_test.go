@@ -53,21 +53,73 @@ func TestStrangersGetOneResponseForAllNames(t *testing.T) {
 
 func TestUnregisteringKeepsAPrivateServersInvitationUsed(t *testing.T) {
 	d := privateServer(t)
-	mustApply(t, d, claimWithCode("eve", "code"), comms.ChangeName{User: "eve", Do: comms.UnclaimName, Key: "eve"})
+	mustApply(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "two", Places: 2},
+		claimWithCode("eve", "two"), comms.ChangeName{User: "eve", Do: comms.UnclaimName, Key: "eve"})
 	if d.CheckLogin("eve", "eve") == nil {
 		t.Error("the unregistered user's login is still valid")
 	}
-	mustApply(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "other", Places: 1}, claimWithCode("eve", "other"))
-	if got := applyAt(d, time.Now(), claimWithCode("eva", "code")); got != comms.CodeBadCode {
-		t.Errorf("second use: got %q, want %q", got, comms.CodeBadCode)
+	mustApply(t, d, claimWithCode("eve", "two"))
+	if got := applyAt(d, time.Now(), claimWithCode("eva", "two")); got != comms.CodeBadCode {
+		t.Errorf("third use: got %q, want %q", got, comms.CodeBadCode)
 	}
 }
 
-func TestUnregisteredUserIsAGuestWhileRegistrationIsClosed(t *testing.T) {
-	d := New()
-	mustApply(t, d, claimWithCode("eve", ""), serverChange(comms.SetDoor, PolicyClosed), comms.ChangeName{User: "eve", Do: comms.UnclaimName, Key: "eve"})
-	if d.CheckLogin("eve", "eve") == nil {
-		t.Error("the login is still valid")
+func TestUnregisteringNeverLocksAUserOut(t *testing.T) {
+	type changes = []comms.ChangeName
+	private, invited := serverChange(comms.SetAccess, AccessPrivate), serverChange(comms.SetDoor, PolicyInvited)
+	revoke := comms.ChangeName{User: comms.OperatorUser, Do: comms.RevokeInvitation, Code: "code"}
+	for name, c := range map[string]struct {
+		code  string
+		uses  int
+		later changes
+		want  bool
+	}{
+		"open":                               {"", 1, nil, true},
+		"closed":                             {"", 1, changes{serverChange(comms.SetDoor, PolicyClosed)}, false},
+		"invited, without an invitation":     {"", 1, changes{invited}, false},
+		"invited":                            {"code", 1, changes{invited}, true},
+		"invited, revoked":                   {"code", 1, changes{invited, revoke}, false},
+		"private, without an invitation":     {"", 1, changes{private}, false},
+		"private, an invitation for one":     {"code", 1, changes{private}, false},
+		"private, an invitation for two":     {"code", 2, changes{private}, true},
+		"private, the other use is taken":    {"code", 2, changes{private, claimWithCode("max", "code")}, false},
+		"private, the invitation is revoked": {"code", 2, changes{private, revoke}, false},
+	} {
+		d := New()
+		mustApply(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "code", Places: c.uses})
+		mustApply(t, d, append(changes{claimWithCode("mgean", c.code)}, c.later...)...)
+		if got := d.ServerInfo("mgean").CanUnregister; got != c.want {
+			t.Errorf("%s: offered: %t, want %t", name, got, c.want)
+		}
+		if got := applyAt(d, time.Now(), comms.ChangeName{User: "mgean", Do: comms.UnclaimName, Key: "mgean"}); (got == "") != c.want {
+			t.Errorf("%s: got %q, want success: %t", name, got, c.want)
+		}
+		if got := applyAt(d, time.Now(), claimWithCode("megan", c.code)); c.want && got != "" {
+			t.Errorf("%s: the second registration: got %q, want success", name, got)
+		}
+	}
+}
+
+func TestInvitationsAreOfferedOnlyIfTheyWork(t *testing.T) {
+	for _, c := range []struct {
+		user, policy string
+		want         bool
+	}{
+		{"olga", PolicyInvited, true},
+		{"olga", PolicyClosed, false},
+		{"olga", "shut for:3600000", false},
+		{"eve", PolicyInvited, false}, // a new account
+	} {
+		d := New()
+		mustApply(t, d, claimWithCode("olga", ""), claimWithCode("eve", ""),
+			comms.ChangeName{User: "olga", Do: comms.AppointName}, serverChange(comms.SetDoor, c.policy))
+		if got := !d.ServerInfo(c.user).CannotInvite; got != c.want {
+			t.Errorf("%+v: offered: %t", c, got)
+		}
+		invite := comms.ChangeName{User: c.user, Key: c.user, Do: comms.Invite, Code: "code", Places: 1}
+		if got := applyAt(d, time.Now(), invite); (got == "") != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
 	}
 }
 
@@ -184,7 +236,9 @@ func TestDefaultRoomsApplyToLaterAccounts(t *testing.T) {
 		"ada": {Name: "Acme", DefaultRooms: "news random"},
 		"zoe": {Name: "Acme", DefaultRooms: "news random", JoinsDefault: true},
 	} {
-		if got := d.ServerInfo(user); got != want {
+		got := d.ServerInfo(user)
+		got.CanUnregister, got.CannotInvite = false, false
+		if got != want {
 			t.Errorf("%q: got %+v, want %+v", user, got, want)
 		}
 	}

@@ -212,7 +212,9 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 		info.StampsSince = s.stampsSince
 	}
 	if e.Claimed {
-		info.CallURL = s.callURL
+		now := time.Now()
+		info.CallURL, info.CanUnregister = s.callURL, d.whyPermanent(&e, now) == ""
+		info.CannotInvite = d.checkInviting(now) != nil || (!e.Operator && e.age(now) < invitationLifetime)
 	}
 	info.External = e.External
 	if e.Claimed && !e.External && (s.defaultRooms != "" || e.promoted != 0) {

@@ -37,25 +37,47 @@ func (e *Entry) makePermanent(c comms.ChangeName, _ time.Time) error {
 // owner logged in. On a private server the invitation stays used, or its holder could read without leaving an account
 // behind. The error is a *comms.Error.
 func (d *Directory) unregister(e *Entry, c comms.ChangeName, now time.Time) error {
-	why := ""
-	switch {
+	switch why := d.whyPermanent(e, now); {
 	case e.isAvailable(): // A retry after a lost response.
 		return nil
 	case e.isBlocked() || e.deviceIndex(c.Key) < 0:
 		return e.rejectionError(e.Name)
-	case !e.provisional:
-		why = "it has messages or other activity, a role, a private room or an invitation"
-	case len(e.Devices) > 1:
-		why = "it has more than one device"
-	case now.Sub(time.UnixMilli(cmp.Or(e.Since, e.Devices[0].Added))) > unregisterWindow:
-		why = "it was registered more than an hour ago"
-	default:
-		spent := e.spentInvitations
-		if d.isPrivate() {
-			spent = e.usedInvitations()
-		}
-		*e = Entry{Name: e.Name, Keyless: e.Keyless, spentInvitations: spent}
-		return nil
+	case why != "":
+		return notAllowed("the name " + e.Name + " cannot be unregistered: " + why)
 	}
-	return &comms.Error{Code: comms.CodeNotAllowed, Message: "the name " + e.Name + " cannot be unregistered: " + why}
+	spent := e.spentInvitations
+	if d.isPrivate() {
+		spent = e.usedInvitations()
+	}
+	*e = Entry{Name: e.Name, Keyless: e.Keyless, spentInvitations: spent}
+	return nil
+}
+
+// whyPermanent returns why an account cannot be unregistered, or "" if it can. The caller holds d.mu.
+func (d *Directory) whyPermanent(e *Entry, now time.Time) string {
+	switch {
+	case !e.provisional || len(e.Devices) == 0:
+		return "it has messages or other activity, a role, a private room or an invitation"
+	case len(e.Devices) > 1:
+		return "it has more than one device"
+	case now.Sub(time.UnixMilli(cmp.Or(e.Since, e.Devices[0].Added))) > unregisterWindow:
+		return "it was registered more than an hour ago"
+	case !d.mayRegisterAgain(e, now):
+		return "you could not register another name, because registration is closed or requires a new invitation; " +
+			"you can set a display name instead"
+	}
+	return ""
+}
+
+// mayRegisterAgain reports whether an account's owner could register another name after unregistering.
+func (d *Directory) mayRegisterAgain(e *Entry, now time.Time) bool {
+	switch {
+	case d.policyAt(now).State == PolicyClosed:
+		return false
+	case e.Identity != nil, d.checkRegistration(e.Name, "", now) == nil:
+		return true
+	case d.isPrivate():
+		return e.invitationHash != "" && d.checkRegistration(e.Name, e.invitationHash, now) == nil
+	}
+	return d.isInvitationLive(d.invitations[e.invitationHash], now) // Unregistering frees the invitation's use.
 }

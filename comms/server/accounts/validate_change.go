@@ -130,7 +130,8 @@ func (e *Entry) block(c comms.ChangeName, now time.Time) error {
 // unblock applies comms.UnblockName.
 func (e *Entry) unblock(comms.ChangeName, time.Time) error {
 	if e.isRetired() {
-		return e.rejectionError(e.Name)
+		why := "the bot " + e.Name + " was deleted, and its name cannot be used again"
+		return &comms.Error{Code: comms.CodeNameBlocked, Message: why}
 	}
 	e.Blocked, e.BlockedUntil = false, 0
 	return nil
