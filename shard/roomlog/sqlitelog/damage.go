@@ -74,6 +74,23 @@ func (q pageQuery) checkAbsent(ctx context.Context, db *sql.DB, roomID int64, se
 	return &roomlog.GapError{Room: q.room, From: seq, To: uint64(max(next.Int64-1, key) - base)}
 }
 
+// countStraysSQL subtracts from the number of rows those that reads can reach: each room's creation record, and the
+// range from its oldest to its newest record. One statement reads both, because Cut and Append change them.
+const countStraysSQL = "SELECT (SELECT count(*) FROM records) - count(*) - " +
+	"coalesce(sum(" + newestKeySQL + " - " + oldestKeySQL + " + 1), 0) FROM rooms"
+
+// FindStrays implements roomlog.StrayFinder.
+func (l *Log) FindStrays(ctx context.Context, partition int) error {
+	defer l.closeAfterRead(partition)()
+	var strays int64
+	err := l.withDB(partition, func(db *sql.DB) error { return db.QueryRowContext(ctx, countStraysSQL).Scan(&strays) })
+	if err == nil && strays > 0 {
+		err = fmt.Errorf("%w: a record's room or sequence is unreadable", roomlog.ErrDamaged)
+	}
+	l.damage.Observe(partition, err, func(ctx context.Context) error { return l.FindStrays(ctx, partition) })
+	return err
+}
+
 // The scrub reads all records once a day, so that damage is found in rooms that no user reads. Each health check
 // continues it for scrubSlice, in pages, so that it never holds up a checkpoint for long.
 const (
@@ -124,6 +141,7 @@ func (l *Log) scrubPartition(ctx context.Context, c *scrubCursor, deadline time.
 		if c.next == 0 {
 			rooms, err := l.Rooms(ctx, c.partition, c.room, 1)
 			if err != nil || len(rooms) == 0 {
+				l.FindStrays(ctx, c.partition) //nolint:errcheck // it records any damage
 				return true
 			}
 			c.room, c.next = rooms[0].Name, 1

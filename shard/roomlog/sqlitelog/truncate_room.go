@@ -10,9 +10,17 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// firstSeqSQL is an expression, for a query on the rooms table, that yields the sequence of a truncated room's oldest
-// record, and otherwise 0. Truncation is not recorded anywhere else.
-const firstSeqSQL = `coalesce((SELECT nullif(key & 0xFFFFFFFFFF, 1) FROM records WHERE key > rooms.id << 40 AND key < (rooms.id + 1) << 40 ORDER BY key LIMIT 1), 0)`
+// Expressions for a query on the rooms table. They ignore a room's creation record. SQLite trusts the order of keys,
+// so it can return a row whose damaged key is in another room, or above the next row's. "+key" makes it compare instead.
+const (
+	inRoomSQL    = " FROM records WHERE key > rooms.id << 40 AND key < (rooms.id + 1) << 40 AND +key >> 40 = rooms.id"
+	newestKeySQL = "(SELECT max(key)" + inRoomSQL + ")"
+	oldestKeySQL = "(SELECT min(+key) FROM (SELECT key" + inRoomSQL + " ORDER BY key LIMIT 2))"
+
+	// firstSeqSQL yields the sequence of a truncated room's oldest record, and otherwise 0. Truncation is not recorded
+	// anywhere else.
+	firstSeqSQL = "coalesce(nullif(" + oldestKeySQL + " & 0xFFFFFFFFFF, 1), 0)"
+)
 
 // Limits for each of the transactions in which Cut removes records.
 const (

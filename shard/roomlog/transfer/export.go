@@ -288,6 +288,9 @@ func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, erro
 			return Summary{}, errors.Join(fmt.Errorf("partition %d: %w", p, err), e.w.Flush())
 		}
 	}
+	if err := e.reportStrays(ctx); err != nil {
+		return Summary{}, errors.Join(err, e.w.Flush())
+	}
 	if e.opts.Losses != nil {
 		losses, err := e.opts.Losses(ctx)
 		if err != nil {
@@ -301,6 +304,24 @@ func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, erro
 		return e.total.Summary, err
 	}
 	return e.total.Summary, &IncompleteError{Losses: e.losses}
+}
+
+// reportStrays adds a loss for each partition with records that no read reaches. It includes the partitions that an
+// interrupted run has written.
+func (e *exporter) reportStrays(ctx context.Context) error {
+	finder, canStray := e.log.(roomlog.StrayFinder)
+	for p := range e.opts.Partitions {
+		if !canStray || slices.Contains(e.opts.Skip, p) {
+			continue
+		}
+		err := retryRefused(ctx, func() error { return finder.FindStrays(ctx, p) })
+		if errors.Is(err, roomlog.ErrDamaged) {
+			e.losses = append(e.losses, fmt.Sprintf("partition %d: %v", p, err))
+		} else if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
+			return fmt.Errorf("partition %d: %w", p, err)
+		}
+	}
+	return nil
 }
 
 // writePartition writes the lines of one partition, or nothing if it has no rooms.

@@ -2,11 +2,14 @@ package transfer
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,6 +75,67 @@ func TestFlippedBitsAreNeitherReadNorExported(t *testing.T) {
 		for _, r := range got {
 			if r.Seq > messages || r != stored[r.Seq] {
 				t.Fatalf("%s: got %+v", flip, r)
+			}
+		}
+	}
+}
+
+// TestFlippedKeyAtEitherEndOfARoomIsReported flips bits in the keys of a room's oldest and newest messages. The loss
+// of those leaves no gap.
+func TestFlippedKeyAtEitherEndOfARoomIsReported(t *testing.T) {
+	t.Parallel()
+	const messages, keyBytes = 5, 6
+	dir, p, ctx := t.TempDir(), partitionOf(damagedRoom), t.Context()
+	log, err := sqlitelog.Open(dir, sqlitelog.Options{})
+	check(t, err)
+	own, err := log.Acquire(ctx, p, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "1"})
+	check(t, err)
+	for _, room := range []string{"truncated", damagedRoom} { // Their IDs are 1 and 2.
+		stored := []roomlog.Record{{Room: room, Kind: roomlog.KindCreated}}
+		for seq := uint64(1); seq <= messages; seq++ {
+			stored = append(stored, roomlog.Record{Room: room, Seq: seq, Kind: roomlog.KindMessage, User: "ada", Content: "hi"})
+		}
+		check(t, log.Append(ctx, p, own.Epoch, stored))
+	}
+	check(t, log.Append(ctx, p, own.Epoch, []roomlog.Record{{Room: "empty", Kind: roomlog.KindCreated}}))
+	check(t, log.Cut(ctx, p, own.Epoch, "truncated", 3))
+	check(t, log.Close())
+	intact, err := os.ReadFile(partitionFile(dir))
+	check(t, err)
+
+	examine := func(file []byte) (isFault bool, exportErr error) {
+		check(t, os.WriteFile(partitionFile(dir), file, 0o600))
+		log, err := sqlitelog.Open(dir, sqlitelog.Options{})
+		check(t, err)
+		defer log.Close()
+		for range 50 { // Each health check continues the daily check for a moment.
+			if isFault = len(log.Inspect(ctx).Damage) > 0; isFault {
+				break
+			}
+		}
+		_, exportErr = Export(ctx, log, io.Discard, Options{Partitions: partitions})
+		return isFault, exportErr
+	}
+	if isFault, err := examine(intact); isFault || err != nil {
+		t.Fatalf("the intact file: fault %v, export %v", isFault, err)
+	}
+	flips := testlevel.Size(t, 4, 8*keyBytes)
+	for _, key := range []uint64{1<<40 | 3, 1<<40 | messages, 2<<40 | 1, 2<<40 | messages} {
+		// SQLite stores the key as a varint whose most significant group comes first.
+		encoded := binary.AppendUvarint(nil, key)
+		slices.Reverse(encoded)
+		encoded[0] |= 0x80
+		encoded[keyBytes-1] &^= 0x80
+		if n := bytes.Count(intact, encoded); n != 1 {
+			t.Fatalf("the file has key %#x %d times", key, n)
+		}
+		for i := range flips {
+			bit := (5 + 13*i) % (8 * keyBytes) // The first few are in different bytes.
+			damaged := bytes.Clone(intact)
+			damaged[bytes.Index(intact, encoded)+bit/8] ^= 1 << (bit % 8)
+			isFault, err := examine(damaged)
+			if _, isIncomplete := errors.AsType[*IncompleteError](err); !isFault || !isIncomplete {
+				t.Errorf("bit %d of key %#x: fault %v, export %v", bit, key, isFault, err)
 			}
 		}
 	}
