@@ -62,10 +62,18 @@ func NewSecret() []byte {
 }
 
 // LoadSecret is like ReadSecret, but creates dir/secret (mode 0600) if that file is needed and missing. Processes
-// that do so concurrently all get the same secret.
+// that do so concurrently all get the same secret. LoadSecret fails instead if a node has already run in dir: with a
+// new secret, clients would see another cluster, and the stored SSH host key could not be decrypted.
 func LoadSecret(dir, file, env string) (secret Secret, created bool, err error) {
+	// Look for the discovery files first, because a node that is starting concurrently creates them after the secret.
+	_, err = os.Stat(filepath.Join(dir, "members"))
+	wasUsed := err == nil
 	if secret, err = ReadSecret(dir, file, env); err == nil || file != "" || !errors.Is(err, fs.ErrNotExist) {
 		return secret, false, err
+	}
+	if wasUsed {
+		return Secret{}, false, fmt.Errorf(`%s is missing, although px has run in this directory: put the file back, `+
+			`set PX_SECRET or --secret-file as before, or see "Lost cluster secret" in px help repair`, SecretFile(dir, "", ""))
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return Secret{}, false, fmt.Errorf("cannot create the data directory: %w", err)

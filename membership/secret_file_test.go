@@ -22,3 +22,20 @@ func TestSecretFileEncodings(t *testing.T) {
 		}
 	}
 }
+
+func TestLostSecretIsNotGeneratedAgain(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "secret")
+	if err := os.Mkdir(filepath.Join(dir, "members"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := LoadSecret(dir, "", ""); err == nil || !strings.Contains(err.Error(), path+" is missing") {
+		t.Errorf("got %v, want an error that names the file", err)
+	}
+	if _, err := os.Stat(path); err == nil {
+		t.Error("the file was created")
+	}
+	if _, _, err := LoadSecret(dir, "", strings.Repeat("5a", 32)); err != nil {
+		t.Errorf("with PX_SECRET: %v", err)
+	}
+}

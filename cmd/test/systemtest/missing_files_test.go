@@ -165,6 +165,8 @@ func (d livedIn) checkLoss(t *testing.T, name string, content []byte, lose func(
 		if !strings.Contains(server.log(), name) {
 			t.Errorf("px has not started, and has not named the file: %s", server.log())
 		}
+	case name == "secret":
+		t.Fatal("px has started with another secret, so clients see another cluster")
 	case strings.HasSuffix(name, ".db"):
 		awaitFaultNaming(t, router, path)
 		requireFailedBackup(path)

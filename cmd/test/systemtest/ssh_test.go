@@ -292,6 +292,9 @@ func TestHostKeySurvivesSecretChange(t *testing.T) {
 	if err := os.Rename(secret, former); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(secret, []byte(strings.Repeat("5a", 32)), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	c = up()
 	if out, exit := pxInHome(t.TempDir(), "ssh", "--router", c.router, "--data", dir, "--listen", "127.0.0.1:0"); exit != exitFailed || !strings.Contains(out, "--former-secret") {
 		t.Errorf("with the new secret alone: %d, %s", exit, out)
