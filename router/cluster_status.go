@@ -57,6 +57,9 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	var wg sync.WaitGroup
 	for i, m := range members {
 		report.Members[i] = withGossipMetadata(m, comms.MemberStatus{Unknown: true})
+		if r.opts.ReleaseOf != nil {
+			report.Members[i].Version = r.opts.ReleaseOf(m.Boot)
+		}
 		if m.Role != membership.RoleShard {
 			continue
 		}

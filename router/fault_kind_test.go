@@ -27,7 +27,7 @@ func TestFaultKind(t *testing.T) {
 		{"names", "the rooms of partition 233 cannot be listed: stored data is damaged"},
 		{"damaged", "the rooms of partition 23 cannot be listed: stored data is damaged"},
 		{"failing", "storage has not responded for 5s"},
-		{"failing", "rooms cannot be opened: storage rejected the request"},
+		{"failing", "rooms cannot be opened: storage error"},
 		{"backup", "the daily backup has failed"},
 		{"backup", "the daily backup is overdue"},
 		{"replica", "NATS server n3 does not respond, so rooms lack a replica"},

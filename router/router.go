@@ -56,6 +56,7 @@ type Options struct {
 	Rooms               []comms.Room                                                             // from the rooms file: listed first, and assumed to exist until a shard reports their partition
 	OmitsRoom           func(name string) bool                                                   // reports that one of Rooms does not apply; called when Run starts; may be nil
 	Health              *health.Registry                                                         // this node's faults; if nil, the Router creates its own
+	ReleaseOf           func(boot string) string                                                 // the release of another node, or "" if it is unknown; may be nil
 	Missing             func() []string                                                          // names of shards that seem to have crashed; may be nil
 	Logger              *slog.Logger
 

@@ -83,7 +83,7 @@ func TestClientsShareAProcess(t *testing.T) {
 			f.Known = []comms.Fact{{Key: fact.Key, Value: comms.Visit{Seq: 1, Text: fact.Value}.String()}}
 		}
 	}
-	if saved := f.Known[0].Value; strings.Contains(saved, "again") {
+	if saved := f.Known[0].Value; strings.Contains(saved, "héllo") { // The last one may be unacknowledged.
 		t.Errorf("the saved state has a copy of a sent message: %s", saved)
 	}
 	f.Mu.Unlock()

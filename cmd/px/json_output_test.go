@@ -45,7 +45,7 @@ func TestJSONOutput(t *testing.T) {
 	mustRun(t, "user", "register", "ada")
 	mustRun(t, "registration", "known", "--min-age", "1s", "--for", "1h")
 	for _, c := range [][2]string{
-		{"registration", `{"policy":"known","min_age":1000,"until":\d+}`},
+		{"registration", `{"policy":"known","min_age":1000,"until":\d+,"then":"open"}`},
 		{"create --user ada ops", `{"room":"ops"}`},
 		{"device add ada", `{"code":"[\w-]+","user":"ada"}`},
 		{"webhook create ada ops", `{"room":"ops","url":"http://\S+","user":"ada"}`},

@@ -11,12 +11,12 @@ var (
 	// ErrFenced means that the writer's epoch is no longer current. Nothing was stored.
 	ErrFenced = errors.New("fenced: the partition has another owner")
 	// ErrRefused means that nothing was stored (disk full, busy, too large). The write may be retried.
-	ErrRefused = errors.New("storage rejected the request")
+	ErrRefused = errors.New("storage error")
 	// ErrUnknown means that the write may or may not have been stored. The owner must acquire the partition again and
 	// read the room heads before it assigns sequences or replies.
 	ErrUnknown = errors.New("a write is unconfirmed")
 	// ErrNoAnswer accompanies ErrRefused or ErrUnknown if storage was unreachable or timed out. It may recover later.
-	ErrNoAnswer = errors.New("storage did not respond in time")
+	ErrNoAnswer = errors.New("no response in time")
 	// ErrLostTail accompanies ErrRefused if the log has lost acknowledged records, so that rooms end earlier than
 	// their owner expects. The owner must acquire the partition again, to give new records a different epoch from the
 	// lost ones, and reload its rooms.

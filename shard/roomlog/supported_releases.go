@@ -8,7 +8,10 @@ import (
 
 // IsTooOld reports whether the node runs a release that cannot share a cluster with this one. The oldest supported
 // release, 0.11.0, was the first to set RequestsClaim. To raise that minimum past 0.12.0, compare Release instead.
-func (p Process) IsTooOld() bool { return !p.RequestsClaim }
+func (p Process) IsTooOld() bool {
+	isNode := p.Role == "shard" || p.Role == "router" // An import registers too.
+	return isNode && !p.RequestsClaim
+}
 
 // TooOldError reports a running node for which IsTooOld is true.
 type TooOldError struct{ Node Process }

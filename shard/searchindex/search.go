@@ -1,6 +1,7 @@
 package searchindex
 
 import (
+	"cmp"
 	"container/heap"
 	"context"
 	"math"
@@ -94,7 +95,7 @@ type search struct {
 
 func newSearch(q Query) (s *search, err error) {
 	defer contain.AsError(&err)
-	contain.Inject("query", q.Text)
+	contain.Inject("query", cmp.Or(q.Words.Terms, q.Text))
 	since, until := wordsearch.ScanPeriod(q.Words)
 	s = &search{filter: wordsearch.NewFilter(q.Text, q.Words), since: max(q.Since, since), until: until}
 	s.keys, s.wordKeys, s.hasWords = s.filter.Keys(), s.filter.WordKeys(), q.Words != comms.WordQuery{}

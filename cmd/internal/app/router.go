@@ -63,7 +63,7 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 		Gone: m.liveness.Gone, Peers: m.peers, Dial: m.tlsState.dial, Keys: m.keys, Names: m.accounts.Directory, ReadNames: m.accounts.read, ReadAudit: m.accounts.readAudit, ReadUserData: m.accounts.readUserData, Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom, Logger: m.logger, Public: cfg.Public, BehindProxy: cfg.BehindProxy,
 		AnonymousRead: cfg.AnonymousRead, Files: cfg.fileOptions(log, m.accounts), Health: m.health, Missing: m.liveness.SilentShards,
 		Replicas: cfg.Replicas, ReadRoomsWithRole: m.accounts.readRoomsWithRole, ReadRoomUsage: m.accounts.readRoomUsage,
-		ReadSpace: m.accounts.readSpace,
+		ReadSpace: m.accounts.readSpace, ReleaseOf: m.releaseOf,
 	})
 	return r, nil
 }

@@ -39,3 +39,13 @@ func (m *node) watchReleases(ctx context.Context) error {
 		}
 	}
 }
+
+// releaseOf returns the release of a node from the heartbeat registry. Routers do not report their status to each other.
+func (m *node) releaseOf(boot string) string {
+	for _, e := range m.liveness.Entries() {
+		if e.Boot == boot {
+			return e.Release
+		}
+	}
+	return ""
+}

@@ -97,7 +97,7 @@ func onePort(t *testing.T, servers int) {
 		})
 	})
 	r.during("a new secret", func() {
-		if err := errors.Join(cluster.command(t.Context(), "secret", cluster.operatorFlags(), "change"), cluster.readSecret()); err != nil {
+		if err := errors.Join(cluster.command(t.Context(), "secret", cluster.operatorFlags(), "rotate"), cluster.readSecret()); err != nil {
 			t.Error(err)
 		}
 		r.awaitMessages(100)

@@ -30,7 +30,7 @@ func TestNewSecret(t *testing.T) {
 				t.Fatal(err)
 			}
 			users := startReleasedClients(t, program, r.cluster.Routers(), 100*time.Millisecond, nil)
-			for _, step := range []string{"new", "use", "drop", "change"} {
+			for _, step := range []string{"new", "use", "drop", "rotate"} {
 				r.step(ctx, step, func() error {
 					err := r.cluster.command(ctx, "secret", r.cluster.operatorFlags(), step)
 					if err == nil {

@@ -58,7 +58,7 @@ func TestOperatorAccountActsWithoutSecret(t *testing.T) {
 	if got := strings.Join(hers, ", "); got != "banned marat in #appointed: spam, block marat: spam, too, took the role or the ban from olympe in #appointed: a mistake" {
 		t.Errorf("the audit log has %q", got)
 	}
-	run(0, "appoint olympe founder", "audit", "--router", c.router, "--data", c.dir)
+	run(0, "granted the operator role to olympe founder", "audit", "--router", c.router, "--data", c.dir)
 	run(0, "", "operator", "--router", c.router, "--data", c.dir, "remove", "olympe")
 	await(t, "end of her role", func() bool {
 		return errors.Is(open.ChangeName(t.Context(), comms.ChangeName{User: "marat", Do: comms.UnblockName}), client.ErrNotAllowed)

@@ -184,7 +184,7 @@ func TestStatusShowsDashForOtherRouters(t *testing.T) {
 		right := len(members) == 4
 		for _, line := range members {
 			f := strings.Fields(line)
-			right = right && len(f) == 7 && (f[6] == "-") != (f[1] == "shard" || f[3] == asked)
+			right = right && len(f) == 8 && f[7] == comms.Release && (f[6] == "-") != (f[1] == "shard" || f[3] == asked)
 		}
 		return right
 	})

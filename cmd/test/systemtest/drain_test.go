@@ -23,7 +23,7 @@ func TestDrainReturnsAfterShardExits(t *testing.T) {
 	startShard(t, dir, "s2", "--listen", addr)
 	router := startRouter(t, dir).addr("client")
 	out, errs, code := px("drain", "--router", router, "--data", dir, "s2")
-	if code != 0 || !strings.HasSuffix(out, "s2 holds nothing and has left\n") {
+	if code != 0 || !strings.HasSuffix(out, "s2 is drained and has left the cluster\n") {
 		t.Fatalf("drain: %d, %s%s", code, out, errs)
 	}
 	if nc, err := net.Dial("tcp", addr); err == nil {
@@ -80,7 +80,7 @@ func TestDrainReportsSilentShard(t *testing.T) {
 	close(speaks)
 	select {
 	case got := <-line:
-		if want := "s1 holds 3 partitions, 2 sessions"; got != want {
+		if want := "s1 still has 3 partitions and 2 sessions"; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	case <-drain.exited:

@@ -103,7 +103,7 @@ func TestCommentWithFilesIsOneMessageInTheTerminal(t *testing.T) {
 	current.see("one message", func(screen string) bool { return strings.Contains(words(screen), "please review "+files) })
 	current.line("/save")
 	current.seeText("saved as")
-	current.line("/delete")
+	current.line("/delete #1")
 	current.see("no file", func(screen string) bool { return !strings.Contains(screen, "[file]") })
 }
 

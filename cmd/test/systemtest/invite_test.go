@@ -15,7 +15,10 @@ func TestInvitationsAreListedAndRevoked(t *testing.T) {
 	router := startRouter(t, dir).addr("client")
 	run := func(code int, want, args string) string {
 		t.Helper()
-		return awaitOutput(t, home, code, want, append(strings.Fields(args), "--router", router, "--data", dir)...)
+		if !strings.HasPrefix(args, "user register") {
+			args += " --data " + dir
+		}
+		return awaitOutput(t, home, code, want, append(strings.Fields(args), "--router", router)...)
 	}
 	ada := newTerminal(t).client("ada", 140, 30, "--router", router, "--user", "ada", "--room", "general")
 	ada.seeRegistered("ada")

@@ -188,7 +188,7 @@ func TestLongOperatorToolsWorkOnThreeMachines(t *testing.T) {
 	})
 
 	lost.kill()
-	first.await("does not answer", "status")
+	first.await("does not respond", "status")
 	restored := newFirstMachineHost(t)
 	export, files := filepath.Join(restored.other, "rooms.jsonl"), filepath.Join(restored.other, "files")
 	await(t, "an export while a machine is down", func() bool {

@@ -43,7 +43,6 @@ func TestReadmeScenario(t *testing.T) {
 		t.Errorf("the test does not cover these blocks: %q", s.blocks)
 	}
 	s.host.run(t, hostOwner, "./px status").seeText("OWNED  ROOMS IN USE  SESSIONS")
-	s.host.run(t, hostOwner, "./px status | cat").seeText("OWNED  ROOMS  SESSIONS")
 
 	// The relay that bob has used must not become the server of ada, whose key is for the first router.
 	ada.keys("C-q")

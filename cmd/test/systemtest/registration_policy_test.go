@@ -40,7 +40,7 @@ func TestRegistrationPolicyRestrictsNewUsers(t *testing.T) {
 		t.Fatal(err)
 	}
 	step(founder, 0, "", "registration", "--router", router, "--user", "ada", "--for", "1h", "invited")
-	step(founder, 0, "invited (names are new until they are 24h old), open again 20", operator("registration")...)
+	step(founder, 0, "invited (minimum account age 24h), until 20", operator("registration")...)
 	step(friend, exitFailed, "guests have read-only access for the next 60 minutes", send("eve")...)
 	step(friend, exitFailed, "registration requires an invitation", "user", "--router", router, "register", "mia")
 	if _, err := eve.History(t.Context(), comms.History{Room: "general", From: 1, Limit: 1}); err != nil {
@@ -55,7 +55,7 @@ func TestRegistrationPolicyRestrictsNewUsers(t *testing.T) {
 	step(friend, exitFailed, "registration is closed", "user", "--router", router, "register", "tom")
 	step(founder, 0, "", operator("registration", "open")...)
 	step(friend, 0, "", send("gus")...)
-	step(founder, 0, "set the door to shut", "audit", "--router", router, "--data", dir)
+	step(founder, 0, "set the registration policy to closed", "audit", "--router", router, "--data", dir)
 }
 
 // TestLongRelease012ReadsATemporaryPolicy matters because that release takes a policy that it cannot parse for open.

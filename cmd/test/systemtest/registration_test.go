@@ -24,7 +24,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 	seq := strings.Split(strings.Split(ada.expect("send --json --user ada --room talk hello", 0, ""), `"seq":`)[1], ",")[0]
 	secret.expect("registration closed --min-age 1ms", 0, "")
 	guest.eventually("registration", "closed")
-	ada.eventually("audit --user ada", "door")
+	ada.eventually("audit --user ada", "registration policy")
 	private := strings.TrimSpace(ada.expect("create --user ada --private board", 0, "board~"))
 	startShard(t, secret.dir, "s2")
 	guest.eventually("status", "s2")
@@ -40,7 +40,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		code int
 		want string
 	}{
-		{guest, "status", 0, "door: shut"},
+		{guest, "status", 0, "registration policy: closed"},
 		{guest, "rooms", 0, "#talk"},
 		{guest, "where talk", exitFailed, "--user NAME"},
 		{guest, "room talk", exitFailed, "--user NAME"},
@@ -94,7 +94,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{secret, "device list alerts", 0, "hook-talk"},
 		{secret, "device remove alerts hook-talk", 0, ""},
 		{secret, "top --once", 0, "s1"},
-		{secret, "audit", 0, "door"},
+		{secret, "audit", 0, "registration policy"},
 		{secret, "delete talk " + seq, 0, ""},
 		{secret, "invite list", 0, ""},
 		{secret, "user reserve bot", 0, ""},
@@ -121,7 +121,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{secret, "user recover bob", 0, "works once"},
 		{secret, "user delete bob", 0, "deleted bob;"},
 		{secret, "room other close", 0, ""},
-		{secret, "secret change", 0, "the former secret opens nothing"},
+		{secret, "secret rotate", 0, "rotated the secret"},
 		{secret, "drain s2", 0, "has left"},
 		{secret, "registration open", 0, ""},
 	} {

@@ -25,7 +25,7 @@ func TestRoomModerationSurvivesFailover(t *testing.T) {
 			t.Errorf("px room go %s: %d, %q, %q; want %q", strings.Join(words, " "), code, out, errs, want)
 		}
 	}
-	room("owners nobody members nobody muted nobody banned nobody may speak everybody")
+	room("owners none members none muted none banned none who can post everyone")
 	if _, errs, code := px("room", "--router", router, "--data", dir, "go", "owner", "ada"); code != exitFailed || !strings.Contains(errs, "must register first") {
 		t.Errorf("a name that any guest can use becomes an owner: %d, %q", code, errs)
 	}
@@ -62,17 +62,17 @@ func TestRoomModerationSurvivesFailover(t *testing.T) {
 	}
 	first.kill()
 	startShard(t, dir, "s2")
-	room("owners ada members nobody muted nobody banned eve may speak everybody")
+	room("owners ada members none muted none banned eve who can post everyone")
 	if err := eve.Join(t.Context(), "go", nil); !errors.Is(err, client.ErrNotAllowed) {
 		t.Errorf("eve comes back: %v", err)
 	}
-	room("", "guests", "no")
-	room("may speak all but guests")
+	room("", "speak", "accounts")
+	room("who can post accounts")
 	room("", "speak", "known", "10m")
 	room("", "slow", "30s")
 	room("", "describe", "owners")
 	room("", "ban", "fay", "1h")
-	room("banned eve fay may speak names that are 10 minutes old slow one message every 30 s description changed by owners alone")
+	room("banned eve fay who can post accounts that are 10 minutes old slow mode one message every 30 s topic only owners can change it")
 	room("", "close")
 	room("", "close")                                      // a retry after a late response
 	await(t, "list without the closed room", func() bool { // The router learns of the closed room with a delay.

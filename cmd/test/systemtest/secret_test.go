@@ -72,7 +72,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 		return func() { end(); copying.Wait() }
 	}
 	stop := follow()
-	secret("use", 0, "all members use the new secret")
+	secret("use", 0, "all nodes use the new secret")
 	startLate := func() {
 		t.Helper()
 		late := exec.CommandContext(testContext(t), pxBinary(), "shard", "--name", "late", "--data", dir, "--gossip", "127.0.0.1:0", "--secret-file", former)
@@ -90,8 +90,8 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	// A whole rotation waits for a slow node for longer than a single step does.
 	following := make(chan func(), 1)
 	time.AfterFunc(6*time.Second, func() { following <- follow() })
-	secret("change", 0, "the former secret opens nothing")
-	secret("drop", 0, "the former secret opens nothing") // idempotent
+	secret("rotate", 0, "rotated the secret")
+	secret("drop", 0, "all nodes reject the old secret") // idempotent
 	stop = <-following
 	stop()
 

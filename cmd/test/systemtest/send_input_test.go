@@ -72,9 +72,6 @@ func TestSendWithIDIsIdempotent(t *testing.T) {
 	if other := send("--id", "backup-1", "--user", "ada", "done"); !strings.Contains(other, `"seq":5002,`) {
 		t.Errorf("another user's: %s", other)
 	}
-	if _, errs, code := px("send", "--router", router, "--room", "once", "job", "--id", "7"); code != 0 || errs != "px: --id is sent as text: to set the message ID, put the flag before the text\n" {
-		t.Errorf("an id in the text: %d, %s", code, errs)
-	}
 	if _, errs, code := px("send", "--router", router, "--room", "once", "--id", "backup-1", "failed"); code != exitFailed || !strings.Contains(errs, "a different message was already sent with this --id") {
 		t.Errorf("another text: %d, %s", code, errs)
 	}

@@ -95,7 +95,7 @@ func TestTopRequiresOperator(t *testing.T) {
 		{"top --data " + c.dir + " #nowhere", "There is no such room."},
 		{"top --data " + c.dir + " watched", "Nothing is slow"},
 		{"user register grace", ""},
-		{"people --data " + c.dir + " appoint grace", ""},
+		{"operator add --data " + c.dir + " grace", ""},
 	} {
 		if out, _ := pxInHome(home, append(strings.Fields(try.args), "--router", c.router)...); !strings.Contains(out, try.want) {
 			t.Errorf("px %s: got %q, want %q", try.args, out, try.want)

@@ -32,7 +32,7 @@ func TestUpUserBecomesOperatorOnDemand(t *testing.T) {
 	}
 	w.line("/ban bob")
 	w.seeText("ada banned bob")
-	if out := appointed(); !strings.Contains(out, "appoint ada") || !strings.Contains(out, "banned bob in #general") {
+	if out := appointed(); !strings.Contains(out, "granted the operator role to ada") || !strings.Contains(out, "banned bob in #general") {
 		t.Errorf("operators have done: %s", out)
 	}
 	w.keys("C-q")

@@ -85,7 +85,7 @@ func testImportKeepsAccountsAndRoles(t *testing.T, alsoSQLite bool) {
 		step("eve", exitFailed, "is registered to another user", "user", "register", "ada")
 		step("eve", exitFailed, "deploy-bot", "user", "register", "deploy-bot")
 		step("eve", 0, "", "send", "--user", "deploy-bot", "--room", "go", "deployed")
-		if out := step("eve", 0, "", "room", "plans"); !strings.Contains(out, "owners     ada") || !strings.Contains(out, "banned     eve") {
+		if out := step("eve", 0, "", "room", "plans"); !strings.Contains(words(out), "owners ada") || !strings.Contains(words(out), "banned eve") {
 			t.Errorf("the roles are\n%s", out)
 		}
 		step("eve", exitFailed, "banned", "send", "--user", "eve", "--room", "plans", "me, too")

@@ -79,7 +79,7 @@ func TestRegistrationIgnoresDamagedServersFile(t *testing.T) {
 	}
 	await(t, "zara has her name", func() bool {
 		out, code := pxInHome(home, "user", "--router", router, "register", "zara")
-		return code == 0 && strings.Contains(out, "zara is your own name")
+		return code == 0 && strings.Contains(out, "registered zara")
 	})
 }
 

@@ -318,7 +318,8 @@ func TestCacheNoticesLostMessageBehindRemovedOne(t *testing.T) {
 	mustAppend(t, l, setFact("go", 0, "role.eve", "banned"))
 	f := withCache(t, l)
 	_, err := f.steps.Do(ctx, func() (uint64, error) { // keeps the cache from polling meanwhile
-		return 0, errors.Join(l.Release(ctx, 0, 1, roomlog.Release{}), l.eraseMessage(ctx, f.stream, f.newest().StreamSeq))
+		last := f.newest().StreamSeq // the marker that follows the settings; see endInsideFence
+		return 0, errors.Join(l.Release(ctx, 0, 1, roomlog.Release{}), l.eraseMessage(ctx, f.stream, last), l.eraseMessage(ctx, f.stream, last-1))
 	})
 	mustSucceed(t, err)
 	if _, info, err := l.Head(ctx, 0, "go"); err != nil || info.Facts != nil {

@@ -225,19 +225,6 @@ func TestReadPositionsCauseNoErasure(t *testing.T) {
 			t.Errorf("Rooms from the %s = %v, %v; want %s", name, rooms, err, want)
 		}
 	}
-	mustSucceed(t, l.Release(t.Context(), 0, 1, roomlog.Release{}))
-	expectSnapshot(t, l, want)
-}
-
-// expectSnapshot checks the settings of @ada that releases up to 0.10.0 read.
-func expectSnapshot(t *testing.T, l retryLog, want string) {
-	t.Helper()
-	p := l.partitions[0]
-	snapshot, err := l.getFromLeader(t.Context(), p.stream, getMessageRequest{LastFor: factsSubject(p, "@ada")})
-	mustSucceed(t, err)
-	if facts, err := decodeFacts(snapshot); err != nil || fmt.Sprint(facts) != want {
-		t.Errorf("older releases read %v, %v; want %s", facts, err, want)
-	}
 }
 
 func TestFreshCacheOfStreamedMessagesNeedsNoRebuild(t *testing.T) {

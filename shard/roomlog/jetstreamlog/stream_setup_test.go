@@ -104,7 +104,7 @@ func TestOpenReportsStreamConfigMismatch(t *testing.T) {
 		"discard is DiscardOld, but must be DiscardNew":            func(c *jetstream.StreamConfig) { c.Discard = jetstream.DiscardOld },
 		"subjects is [px.1.> px.7.>], but must be [px.1.>]":        func(c *jetstream.StreamConfig) { c.Subjects = append(c.Subjects, "px.7.>") },
 		"allow atomic publish is false, but must be true":          func(c *jetstream.StreamConfig) { c.AllowAtomicPublish = false },
-		"px-schema is 9, but must be 2 (run a newer px)":           func(c *jetstream.StreamConfig) { c.Metadata[metaSchema] = "9" },
+		"px-schema is 9, but must be 4 (run a newer px)":           func(c *jetstream.StreamConfig) { c.Metadata[metaSchema] = "9" },
 		"px-identity is another, but must be " + l.Identity() + "": func(c *jetstream.StreamConfig) { c.Metadata[metaIdentity] = "another" },
 	} {
 		bad := good

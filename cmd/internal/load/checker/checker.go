@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"positivity-exchange/comms"
 )
 
 // Options configures a Checker.
@@ -295,6 +297,9 @@ func (c *Checker) observe(r *room, e Event) *record {
 // checkNewRecord checks a record that is seen for the first time.
 func (c *Checker) checkNewRecord(r *room, rec *record) {
 	s := r.sends[rec.message]
+	if s == nil && r.retention > 0 && rec.author == comms.NoticeUser {
+		return // The shard has deleted the room's newest message, because it has expired.
+	}
 	if s == nil {
 		c.breach(I2, r.name, []int{rec.line}, "sequence %d holds %s, which was never sent to this room", rec.seq, rec)
 		return

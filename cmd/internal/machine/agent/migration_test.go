@@ -54,7 +54,7 @@ func TestMigrationWithObstacles(t *testing.T) {
 	must(t, err)
 	closeFiles := files.Close
 	defer func() { must(t, closeFiles()) }()
-	must(t, files.Register(t.Context(), roomlog.Process{Name: "packaged", Boot: "1", Role: "shard"}))
+	must(t, files.Register(t.Context(), roomlog.Process{Name: "packaged", Boot: "1", Role: "shard", RequestsClaim: true}))
 	beating, stopBeating := context.WithCancel(t.Context())
 	stopped := make(chan struct{})
 	go func() {

@@ -32,7 +32,7 @@ type cluster struct {
 	sharedLog   roomlog.Log // replaces store, unless it is nil
 	hasAccounts bool        // users can register
 	push        push.Poster
-	lacksSteps  atomic.Bool // shards reject the steps of scheduled messages, as those of 0.10.0 do
+	failsSteps  atomic.Bool // the steps of scheduled messages fail temporarily
 	doubtsClock atomic.Bool // all shards find their clocks contradicted
 
 	beatsPerRead int // see liveness.Options

@@ -75,7 +75,7 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 		p.accounts = accounts.NewUnloaded()
 	}
 	peers := peer.NewPool(c.keys, name, self.Boot, h.Dial)
-	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true, Version: roomlog.NewestVersion},
+	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true, RequestsClaim: true},
 		liveness.Options{Logger: logger, Alive: p.view.Alive, BeatsPerRead: c.beatsPerRead})
 	drain := func(context.Context) error { return nil }
 	var serve func(context.Context) error
@@ -171,8 +171,8 @@ func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logge
 		Ownership: ownership.Options{Logger: logger}, Limits: room.Limits{Retention: p.cluster.retention},
 		Accounts: p.accounts, Push: p.cluster.push, DoubtsClock: p.cluster.doubtsClock.Load, Health: &p.health,
 		RequestStep: func(ctx context.Context, step comms.SetFact) error {
-			if p.cluster.lacksSteps.Load() {
-				return comms.CheckFact(comms.Fact{Key: "unknown"})
+			if p.cluster.failsSteps.Load() {
+				return &comms.Error{Code: comms.CodeNotReady, Message: "not now"}
 			}
 			return peers.SetFact(ctx, func() string {
 				owner, _ := p.view.Table().Owner(membership.Partition(step.Room))

@@ -268,13 +268,13 @@ func TestStatusReportsOverdueMessages(t *testing.T) {
 		w.await("the second message", func() bool { return bob.st.Personal.Scheduled() == nil })
 
 		w.open(bob, w.room("tea"))
-		w.cluster.lacksSteps.Store(true)
+		w.cluster.failsSteps.Store(true)
 		bob.schedule("1s: stuck")
 		time.Sleep(70 * time.Second)
 		if got := faults(); len(got) != 1 || got[0].What != "scheduled messages are overdue" {
 			t.Errorf("got the faults %v, want that messages are overdue", got)
 		}
-		w.cluster.lacksSteps.Store(false)
+		w.cluster.failsSteps.Store(false)
 		w.await("the end of the fault", func() bool { return faults() == nil })
 	})
 }
