@@ -103,7 +103,9 @@ func TestCommentWithFilesIsOneMessageInTheTerminal(t *testing.T) {
 	current.see("one message", func(screen string) bool { return strings.Contains(words(screen), "please review "+files) })
 	current.line("/save")
 	current.seeText("saved as")
-	current.line("/delete #1")
+	current.line("/delete")
+	current.seeText("Delete it")
+	current.keys("Down", "Enter")
 	current.see("no file", func(screen string) bool { return !strings.Contains(screen, "[file]") })
 }
 

@@ -63,7 +63,7 @@ func TestLongPermissionsOverEveryAccessMethod(t *testing.T) {
 	}
 	c.tryToLiftOwnMute()
 	rightstest.CheckWays(t, false, ways...)
-	c.must(c.shell("registration", "--data", c.dir, "shut"))
+	c.must(c.shell("registration", "--data", c.dir, "closed"))
 	for _, way := range ways[:2] {
 		await(t, "closed registration", func() bool { return way.Read(rightstest.Guest) != nil && way.Post("account") != nil })
 	}

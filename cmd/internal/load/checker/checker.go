@@ -280,6 +280,9 @@ func (c *Checker) ownership(r *room, epoch uint64) ownership {
 func (c *Checker) observe(r *room, e Event) *record {
 	rec := r.records[e.Seq]
 	now := record{seq: e.Seq, epoch: e.Epoch, message: message{e.Author, e.ID}, hash: e.Hash, line: c.line}
+	if s := r.sends[now.message]; e.Hash == Hash(comms.DeletedWords) && r.mayHaveExpired(s, e.Time) {
+		now.hash = s.hash
+	}
 	if rec == nil {
 		rec = &now
 		r.records[e.Seq] = rec
@@ -297,8 +300,8 @@ func (c *Checker) observe(r *room, e Event) *record {
 // checkNewRecord checks a record that is seen for the first time.
 func (c *Checker) checkNewRecord(r *room, rec *record) {
 	s := r.sends[rec.message]
-	if s == nil && r.retention > 0 && rec.author == comms.NoticeUser {
-		return // The shard has deleted the room's newest message, because it has expired.
+	if r.isExpiryNotice(rec) {
+		return
 	}
 	if s == nil {
 		c.breach(I2, r.name, []int{rec.line}, "sequence %d holds %s, which was never sent to this room", rec.seq, rec)

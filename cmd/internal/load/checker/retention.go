@@ -1,6 +1,14 @@
 package checker
 
+import "positivity-exchange/comms"
+
 // In a room with a retention period, the oldest records may be missing, but none that is younger than the period.
+// A room's newest message expires differently: the shard deletes it, and appends a record about that.
+
+// isExpiryNotice reports whether rec is the record of such a deletion.
+func (r *room) isExpiryNotice(rec *record) bool {
+	return r.retention > 0 && rec.author == comms.NoticeUser
+}
 
 // mayHaveExpired reports whether retention may have removed a message by the given time.
 func (r *room) mayHaveExpired(s *sentMessage, at int64) bool {
@@ -11,7 +19,7 @@ func (r *room) mayHaveExpired(s *sentMessage, at int64) bool {
 // has seen may always be missing.
 func (r *room) seqMayHaveExpired(seq uint64, at int64) bool {
 	rec := r.records[seq]
-	return r.retention > 0 && (rec == nil || r.mayHaveExpired(r.sends[rec.message], at))
+	return r.retention > 0 && (rec == nil || r.isExpiryNotice(rec) || r.mayHaveExpired(r.sends[rec.message], at))
 }
 
 // newest is the sequence of the last record of the final history, which is the room as it was read back from storage.

@@ -1,9 +1,12 @@
 package checker
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
+
+	"positivity-exchange/comms"
 )
 
 // TestOnlyExpiredMessagesMayBeMissing uses a room with a retention of two seconds.
@@ -39,7 +42,10 @@ func TestOnlyExpiredMessagesMayBeMissing(t *testing.T) {
 			e[6].second, e[12].line, e[13].line = 9, "joined go bob seq=3 epoch=1 owner=s1", "read go ada"
 		}, I1},
 		"a young one is refused as too old": {func(e []at) { e[10] = at{9, "error go ann id=a3 code=too-old"} }, I2},
-		"the history has a hole":            {func(e []at) { e[10].line = "final go ada seq=1 epoch=1 author=ann id=a1 hash=a1" }, I3},
+		"a young one is deleted": {func(e []at) {
+			e[12].line = fmt.Sprintf("final go ada seq=3 epoch=1 author=ann id=a3 hash=%x", Hash(comms.DeletedWords))
+		}, I4},
+		"the history has a hole": {func(e []at) { e[10].line = "final go ada seq=1 epoch=1 author=ann id=a1 hash=a1" }, I3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			events := slices.Clone(forgets)
