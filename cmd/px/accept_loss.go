@@ -63,9 +63,14 @@ func acceptLoss(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot replace the missing room files: %w", err)
 	}
-	if len(reserved) > 0 {
-		printNote("reserved these names: %s; px user recover NAME returns one to its user", strings.Join(reserved, ", "))
-	}
+	printReserved(reserved)
 	printNote("accepted the loss of %s", count(len(lost), "room file"))
 	return nil
+}
+
+// printReserved reports the result of app.ReserveLostNames.
+func printReserved(names []string) {
+	if len(names) > 0 {
+		printNote("reserved these names: %s; px user recover NAME returns one to its user", strings.Join(names, ", "))
+	}
 }

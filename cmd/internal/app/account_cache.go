@@ -35,6 +35,8 @@ type accountCache struct {
 	log  roomlog.Log
 	file string // snapshot file in the data directory; empty: no snapshots
 
+	rollbacks *rollbackGuard // nil unless the storage is in the data directory
+
 	mu       sync.Mutex
 	readAt   time.Time // when the last read finished
 	readErr  error     // result of the last read
@@ -53,6 +55,9 @@ func newAccountCache(cfg Config, log roomlog.Log) *accountCache {
 		return n
 	}
 	n.file = filepath.Join(cfg.Data, "names")
+	if !roomlog.IsRemote(log) {
+		n.rollbacks = newRollbackGuard(cfg, log)
+	}
 	if saved, err := os.ReadFile(n.file); err == nil && n.Load(saved, log.Identity()) {
 		n.savedSeq, n.deleted = n.LastApplied().Seq, n.DeletedCount()
 	}
@@ -108,6 +113,9 @@ func (n *accountCache) refresh(ctx context.Context) error {
 		return n.readErr
 	}
 	err := n.read(ctx)
+	if err == nil && n.rollbacks != nil && n.rollbacks.observe(ctx, n.LastApplied().Seq) {
+		err = n.read(ctx)
+	}
 	if ctx.Err() != nil { // The error only means that this node is stopping. Do not cache it for the process's other nodes.
 		return err
 	}

@@ -18,7 +18,8 @@ import (
 
 // ReserveLostNames creates an account without devices for each user whom the rooms know as an account, and accounts.Room
 // does not, because it is lost, or its replica is older than theirs. Anyone could otherwise register the name, and inherit
-// its roles and private rooms. No node may use accounts.Room. It skips unreadable partitions, and returns their errors with the names.
+// its roles and private rooms. It takes the accounts' partition from its owner. It skips unreadable partitions, and
+// returns their errors with the names.
 func ReserveLostNames(ctx context.Context, log roomlog.Log) ([]string, error) {
 	directory := accounts.New()
 	err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), directory)

@@ -239,3 +239,38 @@ func TestLongRollbackCausesNoDamageReport(t *testing.T) {
 	d.requireAllServed(t, router)
 	mustPx(t, 0, "export", "--data", d.dir, "-")
 }
+
+func TestOlderAccountsFileFreesNoName(t *testing.T) {
+	t.Parallel()
+	dir, saved := t.TempDir(), t.TempDir()
+	serve := func(use func(router string)) {
+		shard, router := startShard(t, dir, "s1"), startRouter(t, dir)
+		use(router.addr("client"))
+		router.kill()
+		shard.kill()
+	}
+	moveAccounts := func(command, from, to string) {
+		if out, err := exec.Command("sh", "-c", `rm -f "$2"/233.db*; `+command+` "$1"/233.db* "$2"`, "sh", from, to).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	adasKey, partitions := newKey(t), filepath.Join(dir, "partitions")
+	logInAsAda := func(router string) { connectWithKey(t, "ada", adasKey, router).Close() }
+	serve(logInAsAda)
+	moveAccounts("cp", partitions, saved)
+	serve(func(router string) {
+		connectWithKey(t, "carol", newKey(t), router).Close()
+		ada := connectWithKey(t, "ada", adasKey, router)
+		defer ada.Close()
+		drainEvents(ada)
+		postAll(t, ada, comms.Conversation("ada", "carol"), "between us")
+	})
+	serve(logInAsAda) // The killed nodes may not have read the newest account.
+	moveAccounts("mv", saved, partitions)
+	serve(func(router string) {
+		if out, code := pxInHome(t.TempDir(), "user", "register", "--router", router, "carol"); code != exitFailed {
+			t.Errorf("a stranger has registered the lost name: %s", out)
+		}
+		awaitOutput(t, t.TempDir(), 0, "reserved the name carol", "audit", "--router", router, "--data", dir)
+	})
+}

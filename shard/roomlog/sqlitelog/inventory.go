@@ -26,7 +26,7 @@ const inventoryDir = "inventory"
 // with the first checkpoint, which syncs that log beforehand.
 const pageSize = 4096
 
-const missingRemedy = "mount the disk, or stop px and put the files back (an empty file counts as missing); " +
+const missingRemedy = "mount the disk, or stop px and put the files back beside their -wal files (an empty file counts as missing); " +
 	"to continue without their rooms, run px accept-loss"
 
 // entryPath returns the path of the file's entry in the inventory.
