@@ -142,6 +142,7 @@ const (
 // importFiles restores the files of the cluster's messages from dir. If that is empty, it only warns if files are
 // missing.
 func importFiles(c *cli.Context, dir string, stage importStage) error {
+	const omitsFiles = "warning: the import omits %s; to add the files, run px import --files DIR without the export file argument"
 	log, err := openStorageWith(c, openExistingLog)
 	if err != nil {
 		return err
@@ -155,8 +156,7 @@ func importFiles(c *cli.Context, dir string, stage importStage) error {
 	if dir == "" {
 		report, err := transfer.CheckFiles(c.Context, log, opts, transfer.CheckContent)
 		if len(report.Lost) > 0 {
-			fmt.Fprintf(os.Stderr, "px: warning: the import omits %s; to add the files, run px import --files DIR without the export file argument\n",
-				countFiles(len(report.Lost)))
+			printNote(omitsFiles, countFiles(len(report.Lost)))
 		}
 		if len(report.Lost) > 0 && s3Config(c).URL != "" {
 			printNote("px files reconnect can also copy the files from the original cluster's folder in the bucket")
@@ -180,6 +180,10 @@ func importFiles(c *cli.Context, dir string, stage importStage) error {
 	}
 	if err != nil {
 		return fmt.Errorf("not all files were imported: %w; to copy the remaining uploaded files, run px import --files DIR without the export file argument", err)
+	}
+	if len(report.Lost) > 0 && report.Files == 0 && c.Command.Name == "import" && !c.IsSet("files") {
+		printNote(omitsFiles, countFiles(len(report.Lost))) // The directory beside the export is unrelated.
+		return nil
 	}
 	if len(report.Lost) > 0 {
 		return fmt.Errorf("%s has no intact copy of %s. Everything else is restored, and %w; %s",

@@ -77,6 +77,11 @@ func TestLongBackupAndRestoreVerifyAndRepairFiles(t *testing.T) {
 	run(0, "replaced the damaged copy of 3", "import", "--data", data, "--files", files)
 	wantIntact(data)
 
+	elsewhere := t.TempDir()
+	mustPx(t, 0, "export", "--data", data, "--files", "off", filepath.Join(elsewhere, "rooms.jsonl"))
+	must(os.Mkdir(filepath.Join(elsewhere, "files"), 0o700)) // an unrelated directory
+	run(0, "the import omits 4 uploaded files", "import", "--data", t.TempDir(), filepath.Join(elsewhere, "rooms.jsonl"))
+
 	restored := t.TempDir()
 	run(0, "the import omits 4 uploaded files", "import", "--data", restored, "--files", "off", rooms)
 	damage(backup)
