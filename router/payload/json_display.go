@@ -10,7 +10,7 @@ import (
 
 // credentialKey matches the names of fields that authenticate the sender to another service.
 var credentialKey = regexp.MustCompile(
-	`(?i)(?:token|secret|password|passwd|passphrase|authorization|(?:access|api|private|secret)[_-]?key)$`)
+	`(?i)(?:token|secret|password|passwd|pwd|passphrase|credentials?|authorization|(?:access|api|private|secret)[_-]?key)\]?$`)
 
 // formatKeyValues displays a value as "key: value" lines, with nested values indented. Strings are not escaped or
 // converted.
