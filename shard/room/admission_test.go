@@ -70,3 +70,18 @@ func TestExternalOwnerActsAsAMember(t *testing.T) {
 		}
 	}
 }
+
+// withBlockedBob is a Standing in which bob's account is blocked.
+type withBlockedBob struct{ *scenario }
+
+func (withBlockedBob) IsBlocked(name string) bool { return name == "bob" }
+
+func TestBlockedOwnerIsNoRemainingOwner(t *testing.T) {
+	ada := &Person{User: "ada", Key: "key", Standing: withBlockedBob{&scenario{}}}
+	for other, mayLeave := range map[string]bool{"bob": false, "carol": true} {
+		err := roomWithRoles(other, comms.RoleOwner).allowedToSet(ada, comms.Fact{Key: comms.FactRole + "ada"}, true)
+		if (err == nil) != mayLeave {
+			t.Errorf("with %s as the other owner: got %v, want allowed %t", other, err, mayLeave)
+		}
+	}
+}

@@ -26,6 +26,7 @@ type Standing interface {
 	TokenCreator(key string) string                     // the operator who created a read token for another account, or ""
 	BotOwner(name string) (owner string, confined bool) // see accounts.Directory.BotOwner
 	IsExternal(name string) bool                        // whether the account is external
+	IsBlocked(name string) bool                         // whether the account is blocked
 	Private() bool                                      // whether the server is private
 }
 

@@ -163,11 +163,12 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	user, isRole := roles.UserOf(fact.Key)
 	errFull := f.checkSpace(fact)
 	isOwner := f.roleOf(person) == comms.RoleOwner
-	// An owner who is banned, muted or external cannot moderate, and so does not count as a remaining owner. Nor does
-	// the user's bot in a private room, which it loses together with the user.
+	// An owner who is banned, muted, blocked or external cannot moderate, and so does not count as a remaining owner. Nor
+	// does the user's bot in a private room, which it loses together with the user.
 	isOtherOwner := func(owner string) bool {
 		leavesToo := comms.IsPrivate(room) && person.ownsBot(owner)
-		return owner != user && !leavesToo && !person.findsExternal(owner)
+		isBlocked := person.Standing != nil && person.Standing.IsBlocked(owner)
+		return owner != user && !leavesToo && !isBlocked && !person.findsExternal(owner)
 	}
 	lastOwner := isRole && user == person.User && fact.Value != comms.RoleOwner && f.statusOf(user).role == comms.RoleOwner &&
 		!person.IsExternal() && !slices.ContainsFunc(f.owners(), isOtherOwner)

@@ -51,6 +51,8 @@ func (s *scenario) CheckPolicy(name, _ string) error {
 // IsExternal implements Standing.
 func (*scenario) IsExternal(string) bool { return false }
 
+func (*scenario) IsBlocked(string) bool { return false }
+
 // Private implements Standing.
 func (s *scenario) Private() bool { return s.closed }
 
