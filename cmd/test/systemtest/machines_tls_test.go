@@ -6,8 +6,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
-	"path/filepath"
 	"sync"
 	"testing"
 
@@ -64,12 +62,6 @@ func TestLongMachinesEncryptGatewaysButNotDirectClients(t *testing.T) {
 	addr := freeAddr(t)
 	link := "http://" + addr
 	hosts, _ := startThreeMachines(t, "--web-url", link)
-	for _, h := range hosts {
-		await(t, "a machine that requires TLS", func() bool {
-			_, err := os.Stat(filepath.Join(h.data, "require-tls"))
-			return err == nil
-		})
-	}
 	router, seen := startTappedProxy(t, hosts[1].addr)
 	if _, err := launch(t, hosts[0].command("web", "--router", router, "--listen", addr, "--url", link)); err != nil {
 		t.Fatal(err)

@@ -141,7 +141,7 @@ func (c *accessCluster) tryToLiftOwnMute() {
 			c.t.Errorf("%s: got %v, want %q", way, err, want)
 		}
 	}
-	for word, value := range map[string]string{"none": "", "unmute": comms.LiftMute} {
+	for word, value := range map[string]string{"reset": "", "unmute": comms.LiftMute} {
 		check("shell", c.shell("room", "--user", "muted-former", "general", word, "muted-former"))
 		for _, router := range []string{c.router, c.relay} {
 			check("client", c.withSession("muted", router, func(ctx context.Context, s *client.Session) error {

@@ -133,11 +133,11 @@ func TestLongPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
 	testlevel.Long(t)
 	for name, c := range map[string]struct {
 		onNATS, restores bool
-		command          string
+		command          []string
 	}{
-		"delete on NATS":                 {onNATS: true, command: "delete"},
-		"delete after a restore to NATS": {onNATS: true, restores: true, command: "delete"},
-		"raid after a restore to SQLite": {restores: true, command: "out"},
+		"delete on NATS":                 {onNATS: true, command: []string{"user", "delete"}},
+		"delete after a restore to NATS": {onNATS: true, restores: true, command: []string{"user", "delete"}},
+		"raid after a restore to SQLite": {restores: true, command: []string{"purge"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -155,12 +155,12 @@ func TestLongPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
 				}
 			}
 
-			s.manage(c.command, "ada")
+			s.manage(append(c.command, "ada")...)
 			left := s.export("-")
 			for text, want := range map[string]bool{
 				adaPrefix: false, "🌈": false, "🦄": false, "👍": true, "bob: who comes along?": true,
 				`"description":"bob's first"`: true, `"description":"bob's garden"`: true, `"description":"bob's topic"`: true,
-				"closed the room": c.command == "out", // #baking, which only she has used
+				"closed the room": c.command[0] == "purge", // #baking, which only she has used
 			} {
 				if strings.Contains(left, text) != want {
 					t.Errorf("the rooms have %q: %v, want %v\n%s", text, !want, want, left)

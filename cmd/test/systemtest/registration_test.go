@@ -32,7 +32,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 	// These commands start servers, generate load as guests, or connect to no router.
 	tested := map[string]bool{"up": true, "demo": true, "shard": true, "router": true, "ssh": true, "web": true, "stress": true, "export": true, "import": true, "version": true, "manual": true}
 	tested["help"], tested["completion"], tested["machine"] = true, true, true
-	tested["setup"], tested["backup"] = true, true
+	tested["setup"], tested["backup"], tested["accept-loss"] = true, true, true
 	const rejected = "registration is closed"
 	for _, c := range []struct {
 		on   *scripted
@@ -65,8 +65,8 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{ada, "get --user ada talk " + seq, exitFailed, "has no file"},
 		{ada, "react --user ada talk " + seq + " -1", 0, ""},
 		{ada, "edit --user ada talk " + seq + " hello again", 0, ""},
-		{ada, "hook ada talk", 0, "/hook/"},
-		{ada, "hook --user ada builds talk", 0, "/hook/"},
+		{ada, "webhook create ada talk", 0, "/hook/"},
+		{ada, "webhook create --user ada builds talk", 0, "/hook/"},
 		{ada, "bot create helpbot --user ada", 0, ""},
 		{ada, "bot list --user ada", 0, "helpbot"},
 		{ada, "bot revoke helpbot token --user ada", 0, ""},
@@ -89,7 +89,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{ada, "send --user ada --room zoo hello", 0, ""},
 		{bob, "search --all hello --user bob", 0, "1 found"},
 		{secret, "webhook create alerts talk", 0, "/hook/"},
-		{secret, "hook --read alerts talk", 0, "Bearer"},
+		{secret, "webhook create --read alerts talk", 0, "Bearer"},
 		{secret, "webhook create alerts nowhere", exitFailed, "there is no room"},
 		{secret, "device list alerts", 0, "hook-talk"},
 		{secret, "device remove alerts hook-talk", 0, ""},

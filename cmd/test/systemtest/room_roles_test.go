@@ -20,14 +20,16 @@ func TestLongRolesSurviveFailoverAndRestore(t *testing.T) {
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir).addr("client")
 	run := func(code int, want, words string) {
 		t.Helper()
-		command, args, _ := strings.Cut(words, " ")
 		await(t, "px "+words+": "+want, func() bool {
-			out, got := pxInHome(home, append([]string{command, "--router", router, "--data", dir}, strings.Fields(args)...)...)
+			out, got := pxInHome(home, append(strings.Fields(words), "--router", router, "--data", dir)...)
 			return got == code && strings.Contains(out, want)
 		})
 	}
+	for _, user := range []string{"olga", "bob", "ada", "max"} {
+		awaitOutput(t, home, 0, "", "user", "register", "--router", router, user)
+	}
 	for _, words := range []string{
-		"user register olga", "user register bob", "user register ada", "user register max", "operator add olga",
+		"operator add olga",
 		"room general owner ada", "room general member max", "room general mute max", "room general ban max 1h",
 		"room --user olga general owner olga", "room --user olga general owner bob", "operator remove olga",
 	} {
@@ -54,7 +56,7 @@ func TestLongRolesSurviveFailoverAndRestore(t *testing.T) {
 		}
 	}
 	run(0, "", "room --user ada general close")
-	run(0, "closed the room for ever in #general", "audit")
+	run(0, "permanently closed #general", "audit")
 
 	dir = restored
 	startShard(t, dir, "s3")
@@ -64,7 +66,7 @@ func TestLongRolesSurviveFailoverAndRestore(t *testing.T) {
 	run(0, `"members":["max"]`, "room --json general")
 	run(0, "", "room general ban max")
 	run(0, "deleted max;", "user delete max")
-	run(0, `"members":[],"muted":[],"banned":[],"guests":true,"speak":"everybody","delegated"`, "room --json general")
+	run(0, `"members":[],"muted":[],"banned":[],"guests":true,"speak":"everyone","delegated"`, "room --json general")
 }
 
 // TestTimedBanInPrivateRoomEnds checks that the member can read again, and that her client is invited back.

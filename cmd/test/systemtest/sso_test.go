@@ -86,7 +86,7 @@ func TestLongSingleSignOn(t *testing.T) {
 		ada.awaitUser(other, "ada")
 	}
 	run(0, "ada lovelace@example.org", "sso")
-	run(0, "dismiss ada", "audit")
+	run(0, "revoked the operator role of ada", "audit")
 
 	invitation := deviceCode.FindString(run(0, "", "invite"))
 	run(0, "required every", "sso require --web-url "+p.web)
