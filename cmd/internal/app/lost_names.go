@@ -18,8 +18,8 @@ import (
 
 // ReserveLostNames creates an account without devices for each user whom the rooms know as an account, and accounts.Room
 // does not, because it is lost, or its replica is older than theirs. Anyone could otherwise register the name, and inherit
-// its roles and private rooms. It takes the accounts' partition from its owner. It skips unreadable partitions, and
-// returns their errors with the names.
+// its roles and private rooms. It reads every record, and takes the accounts' partition from its owner. It skips
+// unreadable partitions, and returns their errors with the names.
 func ReserveLostNames(ctx context.Context, log roomlog.Log) ([]string, error) {
 	directory := accounts.New()
 	err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), directory)
@@ -60,7 +60,7 @@ type lostNameSearch struct {
 	lost      map[string]string // by folded name
 }
 
-const lostNamePage = 1000 // rooms or records
+const lostNamePage = 1000 // rooms
 
 func (s lostNameSearch) isFree(name string) bool {
 	_, taken := s.directory.Holder(name)
@@ -91,43 +91,14 @@ func (s lostNameSearch) inRoom(ctx context.Context, partition int, room roomlog.
 			s.add(user)
 		}
 	}
-	if s.directory.LastApplied().Seq == 0 { // All accounts are lost, so even old messages show some.
-		if err := s.addAuthors(ctx, partition, room.Name); err != nil {
-			return err
-		}
-	}
-	var unsure []string // Guests can have the other roles of a public room, and must keep their names.
 	for key, role := range room.Facts {
 		user, isRole := roles.UserOf(key)
-		if !isRole || !s.isFree(user) {
-			continue
-		}
 		isOwner := role == comms.RoleOwner || strings.Contains(room.Facts[comms.FactStatus+user], comms.RoleOwner)
-		if isOwner || comms.IsPrivate(room.Name) {
+		if isRole && (isOwner || comms.IsPrivate(room.Name)) { // Guests can have the other roles of a public room.
 			s.add(user)
-		} else {
-			unsure = append(unsure, user)
 		}
 	}
-	if len(unsure) == 0 {
-		return nil
-	}
-	head, _, err := s.log.Head(ctx, partition, room.Name)
-	if err != nil {
-		return err
-	}
-	newest, err := s.log.ReadBack(ctx, partition, room.Name, head.Seq+1, lostNamePage, 1<<20)
-	for _, r := range newest {
-		if r.Own && slices.Contains(unsure, r.User) {
-			s.add(r.User)
-		}
-	}
-	return err
-}
-
-// addAuthors adds the authenticated authors of a room's records.
-func (s lostNameSearch) addAuthors(ctx context.Context, partition int, room string) error {
-	for r, err := range roomlog.EachRecord(ctx, s.log, partition, room, 1) {
+	for r, err := range roomlog.EachRecord(ctx, s.log, partition, room.Name, 1) {
 		if err != nil {
 			return err
 		}

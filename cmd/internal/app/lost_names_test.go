@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// logWithLostAccounts returns storage whose rooms know bob, cat, dan and eve as accounts, although only ada has one.
+// logWithLostAccounts returns storage whose rooms know bob, cat, dan, eve and fay as accounts, although only ada has one.
 func logWithLostAccounts(t *testing.T) roomlog.Log {
 	log, err := OpenLog(Config{Data: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -32,6 +32,7 @@ func logWithLostAccounts(t *testing.T) roomlog.Log {
 		"news": {
 			role("dan", comms.RoleOwner), role("eve", comms.RoleMember), role("visitor", comms.RoleMember),
 			{Kind: roomlog.KindMessage, User: "eve", Own: true}, {Kind: roomlog.KindMessage, User: "visitor"},
+			{Kind: roomlog.KindMessage, User: "fay", Own: true},
 		},
 	} {
 		records = append([]roomlog.Record{{Kind: roomlog.KindCreated}}, records...)
@@ -48,7 +49,7 @@ func logWithLostAccounts(t *testing.T) roomlog.Log {
 
 func TestOnlyNamesOfLostAccountsAreReserved(t *testing.T) {
 	log := logWithLostAccounts(t)
-	for _, want := range [][]string{{"bob", "cat", "dan", "eve"}, nil} {
+	for _, want := range [][]string{{"bob", "cat", "dan", "eve", "fay"}, nil} {
 		if got, err := ReserveLostNames(t.Context(), log); err != nil || !slices.Equal(got, want) {
 			t.Errorf("reserved %q, %v; want %q", got, err, want)
 		}
