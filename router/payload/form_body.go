@@ -104,8 +104,8 @@ func splitForm(text, charset string) (fields []*value) {
 		}
 		fields, rest = append(fields, field), strings.TrimPrefix(rest[end:], "&")
 	}
-	// As plain text, a credential would not be masked. White space means a sentence, such as "token=expired, renew it".
-	if !known && (len(strings.Fields(text)) > 1 || !slices.ContainsFunc(fields, hasCredential)) {
+	// As plain text, a credential would not be masked. A single field is the message itself, as in "token=expired".
+	if !known && (len(fields) == 1 || !slices.ContainsFunc(fields, hasCredential)) {
 		return nil
 	}
 	return fields

@@ -60,6 +60,8 @@ func TestNothingIsDroppedOrAltered(t *testing.T) {
 		{"credentials in a form without a text", "/" + form, "event=order&api_key=k", "event: order\napi_key: …"},
 		{"credentials in a nested form field", "/" + form, "user[name]=ada&user[password]=p", "user[name]: ada\nuser[password]: …"},
 		{"a sentence that begins like a credential", "/" + form, "secret=rotated on db1, restart it", "secret=rotated on db1, restart it"},
+		{"a word after a credential's name", "/" + form, "password=reset", "password=reset"},
+		{"credentials in an unencoded form", "/" + form, "status=deploy failed&token=t", "status: deploy failed\ntoken: …"},
 		{"a payload among fields", "/" + form, `token=t&payload={"text":"a&b=c"}&host=db1`, "a&b=c\nhost: db1"},
 		{"a payload without a type", "", "payload={\"text\":\"a\nb\"}", "a\nb"},
 		{"an unencoded form", "/" + form, "title=Q&A&message=50% done & rising&host=db%201", "*Q&A*\n50% done & rising\nhost: db 1"},
