@@ -274,3 +274,20 @@ func TestOlderAccountsFileFreesNoName(t *testing.T) {
 		awaitOutput(t, t.TempDir(), 0, "reserved the name carol", "audit", "--router", router, "--data", dir)
 	})
 }
+
+// readHistory reads a room's whole history.
+func readHistory(t testing.TB, s *client.Session, room string) (all []comms.Record) {
+	t.Helper()
+	drainEvents(s)
+	ctx := testContext(t)
+	for {
+		page, err := s.History(ctx, comms.History{Room: room, From: uint64(len(all)) + 1, Limit: comms.MaxPage})
+		if err != nil {
+			t.Fatalf("history of #%s: %v", room, err)
+		}
+		all = append(all, page.Records...)
+		if !page.More {
+			return all
+		}
+	}
+}

@@ -147,23 +147,6 @@ func cutUnderLoad(t *testing.T, c *powerCutCluster, talkFor time.Duration) map[s
 	return all
 }
 
-// readHistory reads a room's whole history.
-func readHistory(t testing.TB, s *client.Session, room string) (all []comms.Record) {
-	t.Helper()
-	drainEvents(s)
-	ctx := testContext(t)
-	for {
-		page, err := s.History(ctx, comms.History{Room: room, From: uint64(len(all)) + 1, Limit: comms.MaxPage})
-		if err != nil {
-			t.Fatalf("history of #%s: %v", room, err)
-		}
-		all = append(all, page.Records...)
-		if !page.More {
-			return all
-		}
-	}
-}
-
 // checkObservers compares what the observers saw with the room's current history, and returns how many seen records
 // were lost.
 func checkObservers(t *testing.T, c *powerCutCluster, room string, all []*observer) (lost int) {

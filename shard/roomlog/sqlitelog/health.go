@@ -87,7 +87,7 @@ func (l *Log) anyHasMessages(ctx context.Context, partitions []int) bool {
 		has := p.hasMessages.Load()
 		if !has {
 			err := l.withDB(partition, func(db *sql.DB) error {
-				return db.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM records WHERE key & ? != 0)", maxSeq).Scan(&has)
+				return db.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM records WHERE key & ? != 0)", int64(maxSeq)).Scan(&has)
 			})
 			p.hasMessages.Store(has)
 			has = has || err != nil

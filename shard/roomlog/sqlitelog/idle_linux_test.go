@@ -2,7 +2,6 @@ package sqlitelog
 
 import (
 	"database/sql"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -26,19 +25,6 @@ func openFiles(t *testing.T, l *Log) (n int) {
 		}
 	}
 	return n
-}
-
-// acquireWithRoom acquires a partition, creates room "r<partition>" in it, and returns the owner record.
-func acquireWithRoom(t *testing.T, l *Log, partition int) roomlog.Owner {
-	t.Helper()
-	own, err := l.Acquire(t.Context(), partition, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "1"})
-	if err == nil {
-		err = l.Append(t.Context(), partition, own.Epoch, []roomlog.Record{{Room: fmt.Sprintf("r%d", partition), Kind: roomlog.KindCreated}})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return own
 }
 
 // Whenever a node asks a shard for the room list, the shard reads every partition, including those that it does not

@@ -2,6 +2,7 @@ package sqlitelog
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -128,4 +129,17 @@ func TestReplacementIsInvisibleUntilItIsPrepared(t *testing.T) {
 	if left, _ := filepath.Glob(filepath.Join(dir, "partitions", probePrefix+"*")); len(left) > 0 {
 		t.Errorf("temporary files are left: %v", left)
 	}
+}
+
+// acquireWithRoom acquires a partition, creates room "r<partition>" in it, and returns the owner record.
+func acquireWithRoom(t *testing.T, l *Log, partition int) roomlog.Owner {
+	t.Helper()
+	own, err := l.Acquire(t.Context(), partition, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "1"})
+	if err == nil {
+		err = l.Append(t.Context(), partition, own.Epoch, []roomlog.Record{{Room: fmt.Sprintf("r%d", partition), Kind: roomlog.KindCreated}})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return own
 }
