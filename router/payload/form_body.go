@@ -32,6 +32,9 @@ var (
 
 	fieldName = regexp.MustCompile(`^[A-Za-z_][\w.%\[\]-]{0,63}=`)
 	logfmt    = regexp.MustCompile(`\s\w+=`)
+
+	formText  = regexp.MustCompile(`^[^\s=&:/{"]+(=[^&\n]*)?&\S`) // begins with a field, and has another
+	fieldWord = regexp.MustCompile(`(?:^|&)[^\s=&]+=[^\s&]+`)     // a field's name, and the first word of its value
 )
 
 // content is what a request body contains once any form encoding (URL-encoded or multipart) is removed.
@@ -52,6 +55,8 @@ func unwrapForm(req *http.Request, body []byte) (c content, err error) {
 		if mediaType == "application/x-www-form-urlencoded" || strings.HasPrefix(c.text, "payload={") || strings.HasPrefix(c.text, "payload=%7B") {
 			if c.fields = splitForm(c.text, params["charset"]); c.fields != nil {
 				c.text = ""
+			} else {
+				c.text = maskFormText(c.text)
 			}
 		}
 	}
@@ -104,11 +109,23 @@ func splitForm(text, charset string) (fields []*value) {
 		}
 		fields, rest = append(fields, field), strings.TrimPrefix(rest[end:], "&")
 	}
-	// As plain text, a credential would not be masked. A single field is the message itself, as in "token=expired".
-	if !known && (len(fields) == 1 || !slices.ContainsFunc(fields, hasCredential)) {
+	if !known {
 		return nil
 	}
 	return fields
+}
+
+// maskFormText masks the credentials in a form that is posted as plain text. The rest stays as it was sent.
+func maskFormText(text string) string {
+	if !formText.MatchString(text) {
+		return text
+	}
+	return fieldWord.ReplaceAllStringFunc(text, func(field string) string {
+		if name, _, _ := strings.Cut(field, "="); credentialKey.MatchString(unescape(name, "")) {
+			return name + "=…"
+		}
+		return field
+	})
 }
 
 // jsonEnd returns the length of the JSON object at the start of rest, or 0 if there is none. rest is the unparsed
