@@ -52,10 +52,21 @@ func (d *persistence) trimCache(r *state.Room) {
 	d.cached[r.Name] = done
 	records, head, err := d.profile.LoadRoom(r.Name)
 	if err == nil && len(records) > 0 && records[0].Seq < r.First {
-		records = slices.DeleteFunc(records, func(rec comms.Record) bool { return rec.Seq < r.First })
-		err = d.profile.SaveRoom(r.Name, records, head)
+		err = d.profile.SaveRoom(r.Name, withoutExpired(records, r.First), head)
 	}
 	if err != nil {
 		d.opts.Logger.Warn("cannot remove expired messages from the local cache", "room", r.Name, "err", err)
 	}
+}
+
+// withoutExpired removes the records before first. An edit of such a message expires later, so it becomes a deletion.
+func withoutExpired(records []comms.Record, first uint64) []comms.Record {
+	records = slices.DeleteFunc(records, func(rec comms.Record) bool { return rec.Seq < first })
+	for i, rec := range records {
+		fact, _ := rec.Fields.Fact()
+		if seqs, ok := fact.Messages(); ok && fact.Value != "" && seqs[0] < first {
+			records[i].Fields = comms.DeletionOf(seqs[0]).Fields()
+		}
+	}
+	return records
 }

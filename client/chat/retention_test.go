@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -39,5 +40,16 @@ func TestExpiredMessagesLeaveTheBadgeAndTheCache(t *testing.T) {
 	a.until(t, "the message has expired", func() bool { return !a.st.Room("go").Has(1) })
 	if n := cached(); n != 1 || a.st.Room("go").Badge() != "1" {
 		t.Errorf("%d cached records and badge %q, want 1 of each", n, a.st.Room("go").Badge())
+	}
+}
+
+func TestCachedEditExpiresWithItsMessage(t *testing.T) {
+	edit := func(seq, of uint64, text string) comms.Record {
+		return comms.Record{Seq: seq, Fields: comms.ChangeOf(of, text).Fields()}
+	}
+	kept := comms.Record{Seq: 2, Content: "recent"}
+	got := withoutExpired([]comms.Record{{Seq: 1, Content: "old"}, kept, edit(3, 1, "a password"), edit(4, 2, "newer")}, 2)
+	if want := []comms.Record{kept, edit(3, 1, ""), edit(4, 2, "newer")}; !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

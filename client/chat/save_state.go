@@ -262,7 +262,7 @@ func (d *persistence) saveCache(final bool) {
 		if r.Place == 0 || r.Last == done.last || !final && d.savedAt.Sub(done.at) < cacheEvery {
 			continue
 		}
-		records := r.Records(cachedRecords)
+		records := withoutExpired(r.Records(cachedRecords), r.First)
 		if len(records) == 0 {
 			continue
 		}
