@@ -44,6 +44,7 @@ func (g *rollbackGuard) observe(ctx context.Context, seq uint64) (isRolledBack b
 }
 
 func (g *rollbackGuard) reserveNames(ctx context.Context) {
+	g.logger.Warn("the accounts' file is older than before: repeat the newest blocks and revocations")
 	var err error
 	for range reserveAttempts {
 		var names []string
