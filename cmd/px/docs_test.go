@@ -142,13 +142,17 @@ func TestReadmeRepeatsTheBenchmarksFigures(t *testing.T) {
 		return match[1]
 	}
 	const nextCell = `[^|\n]*\| `
-	const replicated = `(?s:## Three machines compared.*?)\| `
+	const twoCells, threeCells = nextCell + nextCell, nextCell + nextCell + nextCell
+	const core, replicated = `(?s:Versus NATS core.*?)\| `, `(?s:## Three machines compared.*?)\| `
 	for _, c := range []struct{ inReadme, inBenchmarks string }{
-		{"1 room of 1,000 users" + nextCell, "`fanout`:" + nextCell},
-		{"24 rooms of 100 users" + nextCell, "`rooms`:" + nextCell},
-		{"24 rooms of 5 users" + nextCell, "`small`:" + nextCell},
-		{"24 rooms of 100 users" + nextCell + nextCell, replicated + "`rooms`" + nextCell},
-		{"24 rooms of 5 users" + nextCell + nextCell, replicated + "`small`" + nextCell},
+		{"1 room of 1,000 users" + nextCell, "`fanout`:" + twoCells},
+		{"24 rooms of 100 users" + nextCell, "`rooms`:" + twoCells},
+		{"24 rooms of 5 users" + nextCell, "`small`:" + twoCells},
+		{"1 room of 1,000 users" + twoCells, core + "`fanout`" + twoCells},
+		{"24 rooms of 100 users" + twoCells, core + "`rooms`" + twoCells},
+		{"24 rooms of 5 users" + twoCells, core + "`small`" + twoCells},
+		{"24 rooms of 100 users" + threeCells, replicated + "`rooms`" + twoCells},
+		{"24 rooms of 5 users" + threeCells, replicated + "`small`" + twoCells},
 		{`rooms pause for \[at most `, "when its shard is killed" + nextCell},
 	} {
 		if got, want := figure(readme, c.inReadme), figure(benchmarks, c.inBenchmarks); got != want {

@@ -71,7 +71,7 @@ func TestLongAlertsOfCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 	r2.signal(syscall.SIGHUP)
-	awaitMetric(t, r2, `px_fault\{.*the new authorities.*`)
+	awaitMetric(t, r2, `px_fault\{.*the new CA certificates.*`)
 	awaitAlerts(t, now, "PxCertificateExpires", "PxOtherFault")
 	if err := os.Rename(c.files.CA+".away", c.files.CA); err != nil {
 		t.Fatal(err)
