@@ -106,6 +106,7 @@ change_domain() {
 	local old=$name name=chat.example.com path
 	path=/$(cut -d/ -f4- /srv/hook)
 	echo "127.0.0.1 $name" >>/etc/hosts
+	sleep 5 # Pebble caches that file for this long.
 	terminal=(--router "https://$old" --tls-ca /packages/pebble.pem)
 	member fay user register "${terminal[@]}" --same-as localhost:8080 fay
 	echo "https://$old$path" >/srv/hook
