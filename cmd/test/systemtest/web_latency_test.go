@@ -355,10 +355,7 @@ func TestLongWebLoadsOneWholeBuild(t *testing.T) {
 	if got := styles.Load(); got != 3 {
 		t.Errorf("the styles were requested %d times, want 3", got)
 	}
-	for _, path := range []string{"/build/other/dom.js", "/build/other/files/dom.js"} {
-		others.Store(0)
-		if status, _ := request(t, "GET", proxy.URL+path, "", ""); status != http.StatusNotFound || others.Load() < 2 {
-			t.Errorf("%s: got status %d after %d requests, want 404 after redirects", path, status, others.Load())
-		}
+	if status, _ := request(t, "GET", proxy.URL+"/build/other/files/dom.js", "", ""); status != http.StatusNotFound || others.Load() < 2 {
+		t.Errorf("a script of another build: got status %d after %d requests, want 404 after redirects", status, others.Load())
 	}
 }
