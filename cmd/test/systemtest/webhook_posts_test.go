@@ -144,18 +144,19 @@ func testPostsDuringADrainAndAKill(t *testing.T, posts int, mayRetry bool) {
 	}
 	var want []string
 	late, longest := 0, time.Duration(0)
+	var draining sync.WaitGroup
+	defer draining.Wait()
 	for i := range posts {
 		switch i {
 		case posts / 3:
 			name := strings.Fields(owner().ready)[2]
-			var draining sync.WaitGroup
-			defer draining.Wait()
 			draining.Go(func() {
 				if _, errs, code := px("drain", "--router", c.routers[0].addr("client"), "--data", c.dir, name); code != 0 {
 					t.Errorf("px drain: %d, %s", code, errs)
 				}
 			})
 		case posts * 2 / 3:
+			draining.Wait() // Until then, the owner may still be the shard that drains.
 			owner().signal(9)
 		}
 		text := fmt.Sprint("build ", i)
