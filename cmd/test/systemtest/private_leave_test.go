@@ -191,8 +191,9 @@ func TestLeavingAPrivateRoomInTheTerminal(t *testing.T) {
 	meg.seeRegistered("meg")
 	open := func() {
 		t.Helper()
+		meg.see("a list without the room", func(screen string) bool { return !strings.Contains(screen, "[board]") })
 		c.addToBoard("meg")
-		meg.seeText("olga invited you to #board")
+		meg.seeText("[board]")
 		meg.line("/join board")
 		meg.seeText("made meg a member")
 	}
