@@ -79,13 +79,7 @@ func keepPartialImport(c *cli.Context) error {
 		return err
 	}
 	return runImport(c, "imported only part of the export file:", openExistingLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
-		sum, err := transfer.AbortImport(ctx, log, opts)
-		if err != nil {
-			return sum, err
-		}
-		reserved, err := app.ReserveLostNames(ctx, log)
-		printReserved(reserved)
-		return sum, err
+		return transfer.AbortImport(ctx, log, opts)
 	})
 }
 

@@ -86,7 +86,11 @@ func (s lostNameSearch) inPartition(ctx context.Context, partition int) (failure
 }
 
 func (s lostNameSearch) inRoom(ctx context.Context, partition int, room roomlog.RoomInfo) error {
-	if !comms.IsPersonal(room.Name) || len(room.Facts) > 0 { // Unregistering leaves an empty personal room.
+	needsAccounts := !comms.IsPersonal(room.Name) // A personal room remains after its user has unregistered.
+	for key := range room.Facts {
+		needsAccounts = needsAccounts || accounts.IsTiedToName(room.Name, comms.Fact{Key: key})
+	}
+	if needsAccounts {
 		for _, user := range comms.RoomPeople(room.Name) {
 			s.add(user)
 		}
@@ -102,7 +106,7 @@ func (s lostNameSearch) inRoom(ctx context.Context, partition int, room roomlog.
 		if err != nil {
 			return err
 		}
-		if r.Own {
+		if r.Own && r.Kind != roomlog.KindSet { // The settings that count are among room.Facts.
 			s.add(r.User)
 		}
 	}

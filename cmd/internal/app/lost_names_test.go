@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// logWithLostAccounts returns storage whose rooms know bob, cat, dan, eve and fay as accounts, although only ada has one.
+// logWithLostAccounts returns storage whose rooms know bob, cat, dan, eve, fay and gus as accounts, although only ada has one.
 func logWithLostAccounts(t *testing.T) roomlog.Log {
 	log, err := OpenLog(Config{Data: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -23,11 +23,15 @@ func logWithLostAccounts(t *testing.T) roomlog.Log {
 	role := func(user, role string) roomlog.Record {
 		return roomlog.Record{Kind: roomlog.KindSet, Content: roomlog.RoleChange{User: user, Role: role}.Content("role")}
 	}
+	set := func(user, key string) roomlog.Record {
+		return roomlog.Record{Kind: roomlog.KindSet, User: user, Own: true, Content: roomlog.SetContent("set", comms.Fact{Key: key, Value: user})}
+	}
 	ada := accounts.Imported(accounts.ImportedUser{Name: "ada"}, false)
 	for room, records := range map[string][]roomlog.Record{
 		accounts.Room:    {{Kind: roomlog.KindName, Content: roomlog.NameContent(ada, comms.Act{})}},
 		"ada+bob":        nil,
-		"@unregistered":  nil,
+		"@unregistered":  {set("unregistered", comms.FactJoined+"news")},
+		"@gus":           {set("ada", comms.FactInvited+"board~k3f9q2x7")},
 		"board~k3f9q2x7": {role("ada", comms.RoleOwner), role("cat", comms.RoleMember)},
 		"news": {
 			role("dan", comms.RoleOwner), role("eve", comms.RoleMember), role("visitor", comms.RoleMember),
@@ -49,7 +53,7 @@ func logWithLostAccounts(t *testing.T) roomlog.Log {
 
 func TestOnlyNamesOfLostAccountsAreReserved(t *testing.T) {
 	log := logWithLostAccounts(t)
-	for _, want := range [][]string{{"bob", "cat", "dan", "eve", "fay"}, nil} {
+	for _, want := range [][]string{{"bob", "cat", "dan", "eve", "fay", "gus"}, nil} {
 		if got, err := ReserveLostNames(t.Context(), log); err != nil || !slices.Equal(got, want) {
 			t.Errorf("reserved %q, %v; want %q", got, err, want)
 		}

@@ -243,7 +243,7 @@ func TestLongRollbackCausesNoDamageReport(t *testing.T) {
 func TestOlderAccountsFileFreesNoName(t *testing.T) {
 	t.Parallel()
 	dir, saved := t.TempDir(), t.TempDir()
-	serve := func(use func(router string)) {
+	serve := func(dir string, use func(router string)) {
 		shard, router := startShard(t, dir, "s1"), startRouter(t, dir)
 		use(router.addr("client"))
 		router.kill()
@@ -256,23 +256,31 @@ func TestOlderAccountsFileFreesNoName(t *testing.T) {
 	}
 	adasKey, partitions := newKey(t), filepath.Join(dir, "partitions")
 	logInAsAda := func(router string) { connectWithKey(t, "ada", adasKey, router).Close() }
-	serve(logInAsAda)
+	serve(dir, logInAsAda)
 	moveAccounts("cp", partitions, saved)
-	serve(func(router string) {
+	serve(dir, func(router string) {
 		connectWithKey(t, "carol", newKey(t), router).Close()
 		ada := connectWithKey(t, "ada", adasKey, router)
 		defer ada.Close()
 		drainEvents(ada)
 		postAll(t, ada, comms.Conversation("ada", "carol"), "between us")
 	})
-	serve(logInAsAda) // The killed nodes may not have read the newest account.
+	serve(dir, logInAsAda) // The killed nodes may not have read the newest account.
 	moveAccounts("mv", saved, partitions)
-	serve(func(router string) {
-		if out, code := pxInHome(t.TempDir(), "user", "register", "--router", router, "carol"); code != exitFailed {
-			t.Errorf("a stranger has registered the lost name: %s", out)
+	restored, export := t.TempDir(), filepath.Join(t.TempDir(), "rooms.jsonl")
+	for _, args := range [][]string{{"export", "--data", dir, export}, {"import", "--data", restored, export}} {
+		if _, errs, code := px(args...); code != 0 {
+			t.Fatalf("px %s: %d, %s", args[0], code, errs)
 		}
-		awaitOutput(t, t.TempDir(), 0, "reserved the name carol", "audit", "--router", router, "--data", dir)
-	})
+	}
+	for _, dir := range []string{dir, restored} {
+		serve(dir, func(router string) {
+			if out, code := pxInHome(t.TempDir(), "user", "register", "--router", router, "carol"); code != exitFailed {
+				t.Errorf("a stranger has registered the lost name: %s", out)
+			}
+			awaitOutput(t, t.TempDir(), 0, "reserved the name carol", "audit", "--router", router, "--data", dir)
+		})
+	}
 }
 
 // readHistory reads a room's whole history.

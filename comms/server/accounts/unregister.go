@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -18,6 +19,14 @@ func (d *Directory) InUse(name string) bool {
 	defer d.mu.RUnlock()
 	e := d.byFoldedName[Fold(name)]
 	return e.Name == name && e.Claimed && !e.provisional
+}
+
+// IsTiedToName reports whether a room's setting makes the accounts that it involves permanent. A read position, the
+// room list and saved client state do not, because a later holder of the username would not inherit them.
+func IsTiedToName(room string, fact comms.Fact) bool {
+	isPosition := fact.TellsRead() || fact.Key == comms.FactSeen || fact.Key == comms.FactThreadsSince
+	isClientState := isPosition || fact.Key == comms.FactVisit || strings.HasPrefix(fact.Key, comms.FactJoined)
+	return !comms.IsPersonal(room) || !isClientState
 }
 
 // makePermanent makes the registration permanent. c.Key is the one with which the owner logged in, or "" if another
