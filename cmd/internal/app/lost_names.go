@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/query"
 )
@@ -76,8 +77,8 @@ func (s lostNameSearch) add(name string) {
 func (s lostNameSearch) inPartition(ctx context.Context, partition int) (failure error) {
 	for after := ""; ; {
 		rooms, err := s.log.Rooms(ctx, partition, after, lostNamePage)
-		for _, room := range rooms {
-			after, failure = room.Name, cmp.Or(failure, s.inRoom(ctx, partition, room))
+		for _, info := range rooms {
+			after, failure = info.Name, cmp.Or(failure, s.inRoom(ctx, partition, info))
 		}
 		if err != nil || len(rooms) < lostNamePage {
 			return cmp.Or(err, failure)
@@ -85,28 +86,30 @@ func (s lostNameSearch) inPartition(ctx context.Context, partition int) (failure
 	}
 }
 
-func (s lostNameSearch) inRoom(ctx context.Context, partition int, room roomlog.RoomInfo) error {
-	needsAccounts := !comms.IsPersonal(room.Name) // A personal room remains after its user has unregistered.
-	for key := range room.Facts {
-		needsAccounts = needsAccounts || accounts.IsTiedToName(room.Name, comms.Fact{Key: key})
+func (s lostNameSearch) inRoom(ctx context.Context, partition int, info roomlog.RoomInfo) error {
+	needsAccounts := !comms.IsPersonal(info.Name) // A personal room remains after its user has unregistered.
+	for key := range info.Facts {
+		needsAccounts = needsAccounts || accounts.IsTiedToName(info.Name, comms.Fact{Key: key})
 	}
 	if needsAccounts {
-		for _, user := range comms.RoomPeople(room.Name) {
+		for _, user := range comms.RoomPeople(info.Name) {
 			s.add(user)
 		}
 	}
-	for key, role := range room.Facts {
-		user, isRole := roles.UserOf(key)
-		isOwner := role == comms.RoleOwner || strings.Contains(room.Facts[comms.FactStatus+user], comms.RoleOwner)
-		if isRole && (isOwner || comms.IsPrivate(room.Name)) { // Guests can have the other roles of a public room.
-			s.add(user)
+	for key, role := range info.Facts {
+		user, _ := roles.UserOf(key)
+		suspended := strings.Fields(info.Facts[comms.FactStatus+user]) // by a ban or a mute
+		for _, role := range append(suspended, role) {
+			if room.RequiresAccount(info.Name, comms.Fact{Key: key, Value: role}) {
+				s.add(user)
+			}
 		}
 	}
-	for r, err := range roomlog.EachRecord(ctx, s.log, partition, room.Name, 1) {
+	for r, err := range roomlog.EachRecord(ctx, s.log, partition, info.Name, 1) {
 		if err != nil {
 			return err
 		}
-		if r.Own && r.Kind != roomlog.KindSet { // The settings that count are among room.Facts.
+		if r.Own && r.Kind != roomlog.KindSet { // The settings that count are among info.Facts.
 			s.add(r.User)
 		}
 	}

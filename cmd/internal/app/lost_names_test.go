@@ -32,7 +32,7 @@ func logWithLostAccounts(t *testing.T) roomlog.Log {
 		"ada+bob":        nil,
 		"@unregistered":  {set("unregistered", comms.FactJoined+"news")},
 		"@gus":           {set("ada", comms.FactInvited+"board~k3f9q2x7")},
-		"board~k3f9q2x7": {role("ada", comms.RoleOwner), role("cat", comms.RoleMember)},
+		"board~k3f9q2x7": {role("ada", comms.RoleOwner), role("cat", comms.RoleMember), role("typo", comms.RoleBanned)},
 		"news": {
 			role("dan", comms.RoleOwner), role("eve", comms.RoleMember), role("visitor", comms.RoleMember),
 			{Kind: roomlog.KindMessage, User: "eve", Own: true}, {Kind: roomlog.KindMessage, User: "visitor"},
