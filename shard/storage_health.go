@@ -73,7 +73,9 @@ func (s *Server) inspectStore(ctx context.Context) roomlog.Health {
 	slow := time.AfterFunc(storeSlow, func() {
 		defer close(reported)
 		s.opts.Health.Set(probeSlow, comms.Fault{
-			What: fmt.Sprintf("storage has not responded for %s", storeSlow), Remedy: "check the disk, or the network to the NATS servers", Since: time.Now().Add(-storeSlow).UnixMilli(),
+			What:   fmt.Sprintf("storage has not responded for %s", storeSlow),
+			Remedy: "check the disk, or the network to the NATS servers",
+			Since:  time.Now().Add(-storeSlow).UnixMilli(),
 		})
 	})
 	found := log.Inspect(ctx)

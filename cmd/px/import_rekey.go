@@ -36,8 +36,7 @@ type importSource struct {
 	files  string            // the directory with the uploaded files, or ""
 }
 
-// runImport is importFrom for the source that the flags of px import name. It also reserves the names of accounts that
-// the export lacks.
+// runImport is importFrom for the source that the flags of px import name.
 func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, error), load importer) error {
 	former, err := readBackupSecret(c)
 	if err != nil {
@@ -47,7 +46,12 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 	if !exists(files) { // The import warns if its messages have files.
 		files = ""
 	}
-	return importFrom(c, importSource{former, files}, done, open, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
+	return importFrom(c, importSource{former, files}, done, open, reservingLostNames(load))
+}
+
+// reservingLostNames wraps load so that it also reserves the names of accounts that the export lacks.
+func reservingLostNames(load importer) importer {
+	return func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 		sum, err := load(ctx, log, path, opts)
 		if err != nil {
 			return sum, err
@@ -55,7 +59,7 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 		reserved, err := app.ReserveLostNames(ctx, log)
 		printReserved(reserved)
 		return sum, err
-	})
+	}
 }
 
 // importFrom imports the rooms with load. If the secret of the exported cluster is known, it then moves the imported

@@ -56,10 +56,16 @@ func (m *node) reloadSecret(ctx context.Context) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist): // Keep the current secret. The node reports the missing file when it next starts.
 	case err != nil:
-		faults = append(faults, comms.Fault{What: "the secret file is unreadable, so this node misses rotations: " + err.Error(), Remedy: "copy the secret file from a working node, and make it readable by the user that runs px"})
+		faults = append(faults, comms.Fault{
+			What:   "the secret file is unreadable, so this node misses rotations: " + err.Error(),
+			Remedy: "copy the secret file from a working node, and make it readable by the user that runs px",
+		})
 	case secret.Equal(m.secret):
 	case !m.isRotationRecorded(ctx, KeysOf(secret).Secrets()): // The file was edited by hand; clients would mistake a node with that secret for another cluster's.
-		faults = append(faults, comms.Fault{What: "the secret file was edited, but px uses the old secret until it restarts", Remedy: "restore the secret file from another node; to change the secret, use px secret rotate"})
+		faults = append(faults, comms.Fault{
+			What:   "the secret file was edited, but px uses the old secret until it restarts",
+			Remedy: "restore the secret file from another node; to change the secret, use px secret rotate",
+		})
 	default:
 		if err := m.cluster.SetSecret(secret); err != nil {
 			return err

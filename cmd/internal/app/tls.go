@@ -149,7 +149,10 @@ func (s nodeTLS) faults() (found []comms.Fault) {
 		return nil
 	}
 	if err := s.authorities.ReloadError(); err != nil {
-		found = append(found, comms.Fault{What: "the new CA certificates cannot be loaded: " + err.Error(), Remedy: "make sure that the --tls-ca file is readable and contains PEM certificates"})
+		found = append(found, comms.Fault{
+			What:   "the new CA certificates cannot be loaded: " + err.Error(),
+			Remedy: "make sure that the --tls-ca file is readable and contains PEM certificates",
+		})
 	}
 	if s.certificate == nil {
 		return found

@@ -20,7 +20,8 @@ import (
 const writeTimeout = time.Minute
 
 // errTokenRequired is the same for every room, so it does not reveal which ones exist.
-var errTokenRequired = errors.New("reading requires a token for this room: create one with px webhook create --read, and send it in the header Authorization: Bearer TOKEN")
+var errTokenRequired = errors.New("reading requires a token for this room: create one with px webhook create --read, " +
+	"and send it in the header Authorization: Bearer TOKEN")
 
 // readRoom serves a room's records in the format of px tail --json. The response ends after the newest record, unless
 // the client follows the room.

@@ -128,7 +128,8 @@ func checkMounted(dir string) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("data directory %s keeps its rooms on a disk at %s, which is not mounted: mount it; to start without the old rooms, remove %s, and run px accept-loss", dir, rooms, mark)
+	return fmt.Errorf("data directory %s keeps its rooms on a disk at %s, which is not mounted: mount it; "+
+		"to start without the old rooms, remove %s, and run px accept-loss", dir, rooms, mark)
 }
 
 // removeWorldPermissions removes other users' permissions on a directory, which mkdir grants by default.

@@ -310,8 +310,11 @@ func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, erro
 // interrupted run has written.
 func (e *exporter) reportStrays(ctx context.Context) error {
 	finder, canStray := e.log.(roomlog.StrayFinder)
+	if !canStray {
+		return nil
+	}
 	for p := range e.opts.Partitions {
-		if !canStray || slices.Contains(e.opts.Skip, p) {
+		if slices.Contains(e.opts.Skip, p) {
 			continue
 		}
 		err := retryRefused(ctx, func() error { return finder.FindStrays(ctx, p) })
