@@ -18,6 +18,14 @@ func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
 	if ring, show := c.shouldAlert(before, m); ring || show {
 		c.emitAlert(m.Room, m.Record, ring, show)
 	}
+	// The thread is known to be followed, so no request is sent. The front end still gets the time to display the reply.
+	if item, _ := c.st.Item(m.Room, m.Seq); item.Reason == comms.ReasonThread {
+		found := comms.RoomUnread{Room: m.Room, Items: []comms.UnreadItem{item}}
+		c.effects.After(checkDelay, func() {
+			c.emitItemAlerts(found)
+			c.search.refresh()
+		})
+	}
 }
 
 // fileAlertDelay is how long the alert for a file waits for the rest of its message, which then alerts instead.
@@ -56,7 +64,7 @@ func (c *Controller) emitAlertNow(room string, rec comms.Record, ring, show bool
 // muted rooms and do not disturb never alert.
 func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, show bool) {
 	r := before.Room(m.Room)
-	if r == nil || m.Kind != comms.KindMessage || !before.Reader().Heeds(m.Record) || r.Level == state.NotifyNone {
+	if r == nil || !before.Reader().Heeds(m.Record) || r.Level == state.NotifyNone {
 		return false, false
 	}
 	mention := before.Addresses(r, m.Record)

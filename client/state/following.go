@@ -44,15 +44,22 @@ func (s State) Follows(room string, root uint64) bool {
 	return following.IsOn()
 }
 
-// mayFollow returns false only if the whole thread of a reply is loaded, and the user does not follow it. That spares
-// most members of a room a request for each reply.
-func (s State) mayFollow(r *Room, reply comms.Record) bool {
+// mayFollow returns false if the user is known not to follow the thread of a reply that has just arrived, from an earlier
+// reply or because the whole thread is loaded. That spares most members of a room a request.
+func (r *Room) mayFollow(reply comms.Record, s State) bool {
+	if thread, isKnown := r.knownThreadOf(reply, s); isKnown {
+		return thread.isFollowed
+	}
 	to, _, _ := reply.Answer()
 	root := r.RootOf(to).Seq
 	l, _ := r.loaded(root)
 	_, isIncomplete := r.MissingReplies(root)
 	lacksChoices := s.Owned.Has(s.User) && !s.Personal.Known
-	return isIncomplete || lacksChoices || !l.IsMessage() || to.Seq != root || s.Follows(r.Name, root)
+	if isIncomplete || lacksChoices || !l.IsMessage() || to.Seq != root || s.Follows(r.Name, root) {
+		return true
+	}
+	r.knownThreads.add(knownThread{root: root, reply: reply.Seq})
+	return false
 }
 
 // FollowFacts returns the account settings that store a choice to follow a thread, or to stop following it. At the

@@ -107,6 +107,7 @@ func (r *Room) dropLost(at uint64, now time.Time) {
 	kept := slices.DeleteFunc(slices.Clone(r.Lines), func(l *Line) bool { return l.Position() > at })
 	r.Lines = append(kept, lostLine(at, int(r.Last-min(at, r.Last)), now))
 	r.Answered, r.ThreadPages, r.deletedReplies = nil, nil, nil
+	r.knownThreads.forgetAll(r.Last)
 	r.Last, r.Own, r.Described = at, 0, min(r.Described, at)
 	for _, l := range kept {
 		r.trackUserNewest(*l)
@@ -128,6 +129,7 @@ func (r *Room) expireBefore(first uint64) {
 	r.Answered, r.ForYou = slices.DeleteFunc(slices.Clone(r.Answered), isGone), slices.DeleteFunc(slices.Clone(r.ForYou), isGone)
 	r.Scroll = min(r.Scroll, max(len(r.Lines)-1, 0))
 	r.Remove(1, first-1)
+	r.knownThreads.forgetFollowed(r.Last)
 }
 
 // lowerSeen lowers the Seen of each unacknowledged record to at most at, after storage has lost the records that follow

@@ -63,7 +63,7 @@ func (s State) Watches(r *Room) bool {
 // marked as read if nothing before it is unread.
 func (r *Room) countNew(rec comms.Record, s State) {
 	watched, wasRead := s.Watches(r), r.Unread() == 0
-	isNews := s.Reader().IsNews(rec, r.IsDirect())
+	isNews := s.Reader().IsNews(rec)
 	isNew := r.Arrive(comms.Position{Seq: rec.Seq, Epoch: rec.Epoch}, isNews, watched)
 	if r.Name == s.Active && !s.Blurred {
 		r.AwaitUser(rec.Seq)
@@ -77,6 +77,9 @@ func (r *Room) countNew(rec comms.Record, s State) {
 	}
 	r.uncountFiles(rec)
 	reason := s.liveReason(r, rec)
+	if thread, _ := r.knownThreadOf(rec, s); reason == "" && thread.isFollowed {
+		reason = comms.ReasonThread
+	}
 	if reason != "" {
 		r.track(rec, reason, isNew || r.Unseen().Overlaps(rec.Seq, rec.Seq), s)
 	}
@@ -98,7 +101,7 @@ func (r *Room) countMissed(last uint64, s State) {
 // has answered, or in place of that if the shard is too old.
 func (r *Room) correctMissedCount(l Line, s State) {
 	r.uncountFiles(l.Record)
-	if l.Seq != 0 && r.Unseen().Overlaps(l.Seq, l.Seq) && !s.Reader().IsNews(l.Record, r.IsDirect()) {
+	if l.Seq != 0 && r.Unseen().Overlaps(l.Seq, l.Seq) && !s.Reader().IsNews(l.Record) {
 		r.uncount(l.Seq)
 	}
 }

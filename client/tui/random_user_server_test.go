@@ -91,7 +91,7 @@ func (s *recordingServer) unread(c comms.ListUnread) comms.UnreadList {
 		head := uint64(len(s.records[q.Room]))
 		found := comms.RoomUnread{Room: q.Room, To: head, Head: head}
 		for _, r := range s.records[q.Room] {
-			if ada.IsNews(r, false) {
+			if ada.IsNews(r) {
 				found.News = found.News.Union(comms.Span{r.Seq, r.Seq})
 			}
 			item := attention.Item(r, ada.Reason(r, false))

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/roles"
 )
 
 // Reader is the user to whom the rule is applied.
@@ -19,31 +18,24 @@ type Reader struct {
 	IsPrivateServer bool
 }
 
-// Heeds reports whether rec has a text by another user, which the reader does not ignore.
+// Heeds reports whether rec is a message by another user, whom the reader does not ignore. No other record is unread or
+// addresses the reader: no topic, setting, pin, edit or reaction, and no deleted message.
 func (r Reader) Heeds(rec comms.Record) bool {
-	hasText := !rec.Fields.ChangesMessages() && rec.Fields.Change() != comms.ChangeDeleted
-	return hasText && !r.IsOwn(rec) && !slices.Contains(r.Ignored, rec.User)
+	_, isSetting := rec.Fields.Fact()
+	isMessage := rec.Kind == comms.KindMessage && !isSetting && rec.Fields.Change() != comms.ChangeDeleted
+	return isMessage && !r.IsOwn(rec) && !slices.Contains(r.Ignored, rec.User)
 }
 
-// IsNews reports whether rec makes its room unread. The argument isDirect is true for a conversation or a group.
-func (r Reader) IsNews(rec comms.Record, isDirect bool) bool {
-	if isLaterPart(rec) || !r.Heeds(rec) || rec.Fields.InThread() {
-		return false
-	}
-	if !isDirect {
-		return true
-	}
-	fact, _ := rec.Fields.Fact()
-	return !roles.IsKey(fact.Key) // A group lists its members in its first records.
+// IsNews reports whether rec makes its room unread.
+func (r Reader) IsNews(rec comms.Record) bool {
+	return r.Heeds(rec) && !isLaterPart(rec) && !rec.Fields.InThread()
 }
 
 // Reason returns why rec addresses the reader, as one of the comms.Reason constants, or "" if it does not. It does not
-// cover comms.ReasonThread, which depends on the other messages of the thread; see Following.
+// cover comms.ReasonThread, which depends on the other messages of the thread; see Following. The argument
+// isDirect is true for a conversation or a group.
 func (r Reader) Reason(rec comms.Record, isDirect bool) string {
-	if rec.Kind != comms.KindMessage || !r.Heeds(rec) {
-		return ""
-	}
-	if _, isSetting := rec.Fields.Fact(); isDirect && isSetting {
+	if !r.Heeds(rec) {
 		return ""
 	}
 	to, text, isReply := rec.Answer()

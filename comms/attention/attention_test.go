@@ -23,6 +23,13 @@ func inThread(rec comms.Record) comms.Record {
 	return rec
 }
 
+// setting returns the record of a setting, with a text that names ada.
+func setting(fact comms.Fact) comms.Record {
+	rec := message(2, "bob", "changed something for @ada")
+	rec.Fields = fact.Fields()
+	return rec
+}
+
 func TestNewsAndReasons(t *testing.T) {
 	topic, everyone, laterPart := message(2, "bob", "@ada"), message(2, "bob", "@channel"), message(2, "bob", "more")
 	topic.Kind, everyone.Fields, laterPart.ID = comms.KindTopic, everyone.Fields.WithEveryone(), "x..2of2"
@@ -37,7 +44,9 @@ func TestNewsAndReasons(t *testing.T) {
 		{"ignored user", message(2, "eve", "@ada"), true, false, ""},
 		{"deleted", message(2, "bob", "@ada").WithText(""), true, false, ""},
 		{"mention", message(2, "bob", "@ada"), false, true, comms.ReasonMention},
-		{"topic", topic, false, true, ""},
+		{"topic", topic, false, false, ""},
+		{"pin", setting(comms.Fact{Key: "pin.1", Value: "yes"}), true, false, ""},
+		{"role", setting(comms.Fact{Key: comms.FactRole + "ada", Value: comms.RoleMember}), false, false, ""},
 		{"@channel", everyone, false, true, comms.ReasonEveryone},
 		{"direct", message(2, "bob", "hi"), true, true, comms.ReasonDirect},
 		{"later part", laterPart, true, false, ""},
@@ -47,7 +56,7 @@ func TestNewsAndReasons(t *testing.T) {
 		{"mention in a thread", inThread(reply(2, "bob", "kim", "@ada")), false, false, comms.ReasonMention},
 	} {
 		ada := Reader{User: "ada", Ignored: []string{"eve"}}
-		if got := ada.IsNews(c.rec, c.isDirect); got != c.isNews {
+		if got := ada.IsNews(c.rec); got != c.isNews {
 			t.Errorf("%s: IsNews is %v, want %v", c.name, got, c.isNews)
 		}
 		if got := ada.Reason(c.rec, c.isDirect); got != c.reason {

@@ -1,6 +1,12 @@
 package attention
 
-import "positivity-exchange/comms"
+import (
+	"slices"
+	"strings"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
+)
 
 // Following decides which replies of one thread address a reader. A user follows a thread after starting it, writing in
 // it or being mentioned in it. An explicit choice overrides what happened before it.
@@ -41,6 +47,18 @@ func (r Reader) IsInvolvedBy(rec comms.Record) bool {
 	_, text, _ := rec.Answer()
 	r.Words = nil // Highlight words differ between the user's devices, and following must not.
 	return r.IsOwn(rec) || r.Heeds(rec) && r.IsMentionedIn(text)
+}
+
+// MayInvolve returns names among which are those of all users whom rec involves. It lets a shard examine a message once
+// for all readers.
+func MayInvolve(rec comms.Record, isPrivateServer bool) []string {
+	_, text, _ := rec.Answer()
+	names := append(textformat.AtNames(text), rec.User, Addressee(text))
+	if isPrivateServer {
+		return names
+	}
+	isSeparator := func(r rune) bool { return r != '-' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
+	return slices.AppendSeq(names, strings.FieldsFuncSeq(strings.ToLower(text), isSeparator))
 }
 
 // DependsOnThread reports whether rec, for which Reason returns "", addresses the reader if the reader follows its

@@ -30,7 +30,7 @@ type fanOut struct {
 	// prepare sets the remaining fields.
 	facts room.Facts
 	root  uint64          // of its thread; 0 for an @channel
-	named map[string]bool // the users who have written in the thread, or whom it may mention
+	named map[string]bool // the users whom the thread may involve, and the user whom the message answers
 }
 
 // FanOut queues a stored reply or @channel for Run, unless the queue is full. records are those of its room, up to rec.
@@ -64,14 +64,15 @@ func (n *Notifier) Run(ctx context.Context, pause time.Duration) {
 
 // fanOutRound sends the push requests for some messages. As elsewhere, a failure drops the notification.
 func (n *Notifier) fanOutRound(ctx context.Context, round []*fanOut) {
+	users := n.opts.Accounts.PushUsers()
 	round = slices.DeleteFunc(round, func(f *fanOut) bool {
-		err := f.prepare(ctx, n)
+		err := f.prepare(ctx, n, users)
 		if err != nil {
 			n.opts.Logger.Debug("cannot find the recipients of a push notification", "err", err)
 		}
 		return err != nil
 	})
-	for _, user := range n.opts.Accounts.PushUsers() {
+	for _, user := range users {
 		readable := slices.DeleteFunc(slices.Clone(round), func(f *fanOut) bool { return !n.MayBeNotified(&f.facts, user) })
 		if len(readable) == 0 || !n.HasTargets(user) {
 			continue
@@ -86,24 +87,17 @@ func (n *Notifier) fanOutRound(ctx context.Context, round []*fanOut) {
 }
 
 // prepare reads what the decisions for all users have in common.
-func (f *fanOut) prepare(ctx context.Context, n *Notifier) (err error) {
+func (f *fanOut) prepare(ctx context.Context, n *Notifier, users []string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	f.facts, err = stored.Facts(ctx, n.opts.Log, f.records.Name)
 	if err != nil || f.rec.Fields.Everyone() {
 		return err
 	}
-	limits := searchindex.Limits{Records: comms.MaxThreadReplies, Bytes: 1 << 20, Deadline: time.Now().Add(readTimeout)}
-	root, replies, err := f.records.Thread(ctx, f.rec.Seq, 0, limits)
-	if err != nil {
-		return err
-	}
-	first, err := stored.Record(ctx, n.opts.Log, f.records.Name, root)
-	f.root, f.named = root, map[string]bool{}
-	for _, rec := range append(replies.Records, first) {
-		for _, user := range append(n.opts.Accounts.PushCandidates(rec.Words()), rec.User) {
-			f.named[user] = true
-		}
+	accounts, deadline := n.opts.Accounts, time.Now().Add(readTimeout)
+	f.root, f.named, err = f.records.Involved(ctx, f.rec.Seq, users, accounts.Private(), deadline)
+	if to, _, _ := f.rec.Answer(); err == nil {
+		f.named[to.User] = true
 	}
 	return err
 }

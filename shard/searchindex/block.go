@@ -31,7 +31,7 @@ type block struct {
 	oldest, newest int64    // clocks differ, so these need not belong to the first and last record
 	replies        []reply  // in ascending order, apart from the deleted ones
 	parts          []part   // of long messages, in ascending order
-	files          []uint64 // the files that belong to replies, and do not count as further ones
+	files          []file   // the files that belong to replies, and do not count as further ones
 	text           textCopy
 }
 
@@ -40,6 +40,9 @@ type reply struct {
 	seq, target uint64
 	isDeleted   bool // The link then belongs to the block with the record of the deletion.
 }
+
+// file links a reply that is a file to the reply that it was sent with.
+type file struct{ seq, comment uint64 }
 
 // part is a part of a long message. Bots see each part as a message, and may reply to any of them.
 type part struct {
@@ -63,7 +66,9 @@ func newBlock(entries []entry, keys *wordsearch.KeySet) *block {
 		isLaterPart := isPart && id.Number > 1
 		if to, _, isReply := e.Answer(); isReply && to.Seq < e.Seq && !isLaterPart {
 			b.replies = append(b.replies, reply{seq: e.Seq, target: to.Seq})
-			b.files = append(b.files, e.Fields.Files()...)
+			for _, seq := range e.Fields.Files() {
+				b.files = append(b.files, file{seq, e.Seq})
+			}
 		}
 		for seq, target := range e.Fields.DeletedReplies() {
 			b.replies = append(b.replies, reply{seq, target, true})
@@ -113,7 +118,7 @@ func (b *block) mayHave(keys []uint64) bool {
 func (b *block) memory() int64 {
 	const mapEntry = 24
 	links := int(unsafe.Sizeof(reply{}))*cap(b.replies) + int(unsafe.Sizeof(part{}))*cap(b.parts)
-	return int64(mapEntry + int(unsafe.Sizeof(*b)) + 8*(len(b.filter)+cap(b.files)) + links)
+	return int64(mapEntry + int(unsafe.Sizeof(*b)) + 8*len(b.filter) + 16*cap(b.files) + links)
 }
 
 // entry is a record with its text and fields separated, which otherwise takes a third of a scan's time.

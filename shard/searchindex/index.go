@@ -14,6 +14,9 @@ import (
 // DefaultMaxMemory is enough for the blocks of about five million messages.
 const DefaultMaxMemory = 256 << 20
 
+// tableShare limits the tables of threads to a fraction of Options.MaxMemory, in addition to it.
+const tableShare = 4
+
 // Log is the part of a roomlog.Log that the index reads.
 type Log interface {
 	Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error)
@@ -32,14 +35,17 @@ type Index struct {
 	maxMemory int64
 	memory    atomic.Int64
 	text      textFiles
+	tables    tableCache
 }
 
 // New returns an empty Index. The caller must close it.
 func New(log Log, opts Options) *Index {
+	maxMemory := cmp.Or(opts.MaxMemory, DefaultMaxMemory)
 	return &Index{
 		log:       log,
-		maxMemory: cmp.Or(opts.MaxMemory, DefaultMaxMemory),
+		maxMemory: maxMemory,
 		text:      textFiles{dir: opts.Dir, diskSpace: opts.DiskSpace},
+		tables:    tableCache{maxSize: maxMemory / tableShare, entries: map[tableKey]*cachedTable{}},
 	}
 }
 
@@ -84,13 +90,17 @@ func (x *Index) Partition(id int) *Partition {
 // DropRecord removes a record from the index. Call it after the record has changed in the log.
 func (p *Partition) DropRecord(room string, seq uint64) {
 	p.drop(room, blockRange{blockOf(seq), blockOf(seq)})
+	p.index.tables.noteChange(tableKey{p, room}, seq)
 }
 
 // DropBefore removes the records below seq from the index. Call it after they have been removed from the log.
-func (p *Partition) DropBefore(room string, seq uint64) { p.drop(room, blockRange{0, blockOf(seq)}) }
+func (p *Partition) DropBefore(room string, seq uint64) {
+	p.drop(room, blockRange{0, blockOf(seq)})
+	p.index.tables.drop(tableKey{p, room})
+}
 
 // DropRoom removes all records of a room from the index.
-func (p *Partition) DropRoom(room string) { p.drop(room, blockRange{0, math.MaxUint64}) }
+func (p *Partition) DropRoom(room string) { p.DropBefore(room, math.MaxUint64) }
 
 func (p *Partition) drop(room string, numbers blockRange) {
 	p.mu.Lock()
@@ -123,6 +133,7 @@ func (p *Partition) remove(blocks map[uint64]*block, number uint64) {
 
 // Close removes all records. Searches that are in progress continue from the log.
 func (p *Partition) Close() {
+	p.index.tables.dropPartition(p)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, blocks := range p.rooms {

@@ -2,7 +2,6 @@ package searchindex
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"positivity-exchange/comms"
@@ -74,6 +73,21 @@ func (r *reader) cached(number uint64) *block {
 		return b.block
 	}
 	return r.Partition.block(r.Name, number, r.Last)
+}
+
+// block returns a block from the index or the log. A full index keeps no progress, so the deadline then does not apply.
+func (r *reader) block(ctx context.Context, number uint64, to direction, deadline time.Time) (*block, error) {
+	if b := r.cached(number); b != nil {
+		return b, nil
+	}
+	isLate := r.loaded != nil && time.Now().After(deadline)
+	if isLate && r.Partition.isGrowing() {
+		return nil, ErrIndexing
+	}
+	if err := r.loadMissing(ctx, number, to); err != nil {
+		return nil, err
+	}
+	return r.loaded[number].block, nil
 }
 
 // loadMissing loads a block, and some of the missing blocks that the operation will need next.
@@ -162,10 +176,10 @@ type recordReader struct {
 	current  []entry // the block of the last record that was read
 }
 
-// record returns a record, or the zero Record if it has expired.
-func (r *recordReader) record(ctx context.Context, seq uint64) (comms.Record, error) {
+// entry returns a record, or the zero entry if it has expired.
+func (r *recordReader) entry(ctx context.Context, seq uint64) (entry, error) {
 	if seq < r.First || seq > r.Last {
-		return comms.Record{}, nil
+		return entry{}, nil
 	}
 	if len(r.current) == 0 || blockOf(r.current[0].Seq) != blockOf(seq) {
 		_, err := r.block(ctx, blockOf(seq), forward, r.deadline)
@@ -173,17 +187,25 @@ func (r *recordReader) record(ctx context.Context, seq uint64) (comms.Record, er
 			r.current, err = r.entries(ctx, blockOf(seq))
 		}
 		if err != nil {
-			return comms.Record{}, err
+			return entry{}, err
 		}
 	}
-	i := slices.IndexFunc(r.current, func(e entry) bool { return e.Seq == seq })
-	if i < 0 {
-		return comms.Record{}, nil
+	for i := range r.current {
+		if r.current[i].Seq == seq {
+			return r.current[i], nil
+		}
 	}
-	rec := r.current[i].Record
-	rec.Kind = comms.KindMessage
-	if r.current[i].kind == roomlog.KindTopic {
-		rec.Kind = comms.KindTopic
+	return entry{}, nil
+}
+
+// record is like entry, for the attention rule.
+func (r *recordReader) record(ctx context.Context, seq uint64) (comms.Record, error) {
+	e, err := r.entry(ctx, seq)
+	switch {
+	case e.kind == roomlog.KindTopic:
+		e.Kind = comms.KindTopic
+	case e.Seq != 0:
+		e.Kind = comms.KindMessage
 	}
-	return rec, nil
+	return e.Record, err
 }

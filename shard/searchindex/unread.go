@@ -1,9 +1,7 @@
 package searchindex
 
 import (
-	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -27,19 +25,20 @@ type UnreadQuery struct {
 	Deadline     time.Time
 }
 
-// Unread applies the attention rule to ranges of records. It reads only those, and the threads of the replies among
-// them. It may return ErrIndexing.
+// Unread applies the attention rule to ranges of records. It reads only those, and the few messages that decide whether
+// the user follows the threads of the replies among them. It may return ErrIndexing.
 func (room Room) Unread(ctx context.Context, q UnreadQuery) (comms.RoomUnread, error) {
-	u := unreadScan{q: q, replies: map[uint64]comms.Record{}}
+	u := unreadScan{q: q, choices: map[uint64]comms.ThreadChoice{}, following: map[uint64]*following{}}
+	for _, choice := range q.Threads {
+		u.choices[choice.Root] = choice
+	}
+	u.threads = room.threadReader(q.Deadline)
+	defer u.threads.close()
 	u.recordReader = recordReader{reader: reader{Room: room}, deadline: q.Deadline}
 	u.RoomUnread = comms.RoomUnread{Room: room.Name, To: room.Last, Head: room.Last}
 	if err := u.scan(ctx); err != nil {
 		return comms.RoomUnread{}, err
 	}
-	if err := u.addThreads(ctx); err != nil {
-		return comms.RoomUnread{}, err
-	}
-	slices.SortFunc(u.Items, func(a, b comms.UnreadItem) int { return cmp.Compare(a.Seq, b.Seq) })
 	if len(u.Items) > q.MaxItems {
 		u.To, u.Items = u.Items[q.MaxItems].Seq-1, u.Items[:q.MaxItems]
 	}
@@ -51,8 +50,10 @@ func (room Room) Unread(ctx context.Context, q UnreadQuery) (comms.RoomUnread, e
 type unreadScan struct {
 	recordReader
 	comms.RoomUnread
-	q       UnreadQuery
-	replies map[uint64]comms.Record // the messages whose threads are needed, by sequence number
+	q         UnreadQuery
+	threads   *threadReader
+	choices   map[uint64]comms.ThreadChoice // by root
+	following map[uint64]*following         // by root
 }
 
 // scan examines the records in the query's ranges.
@@ -77,15 +78,14 @@ func (u *unreadScan) scan(ctx context.Context) error {
 	return nil
 }
 
-// examine adds what can be decided about a record without its thread.
-func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
+// examine adds a record to the result if it is unread or addresses the user.
+func (u *unreadScan) examine(ctx context.Context, rec comms.Record) (err error) {
 	u.dropFiles(rec)
-	if u.q.Reader.IsNews(rec, u.q.IsDirect) {
+	if u.q.Reader.IsNews(rec) {
 		u.News = append(u.News, comms.Span{rec.Seq, rec.Seq})
 	}
 	message := rec
 	if seq := u.q.Reader.MentionedByEdit(rec); seq != 0 {
-		var err error
 		if message, err = u.record(ctx, seq); err != nil {
 			return err
 		}
@@ -94,20 +94,34 @@ func (u *unreadScan) examine(ctx context.Context, rec comms.Record) error {
 	if message.Seq != rec.Seq && reason != comms.ReasonMention {
 		return nil // A later edit has removed the mention again.
 	}
-	if reason != "" {
-		first, err := u.firstPart(ctx, message)
-		if err != nil {
+	if reason == "" {
+		if !u.q.Reader.DependsOnThread(rec, u.q.ThreadsSince) {
+			return nil
+		}
+		if isAddressed, err := u.addressesFollower(ctx, rec); !isAddressed {
 			return err
 		}
-		item := attention.Item(message, reason)
-		item.Seq, item.Message, item.Time = rec.Seq, first, rec.Time
-		u.Items = append(u.Items, item)
-		if _, _, isReply := message.Answer(); isReply || message.Fields.InThread() {
-			u.replies[message.Seq] = message
-		}
-	} else if u.q.Reader.DependsOnThread(rec, u.q.ThreadsSince) {
-		u.replies[rec.Seq] = rec
+		reason = comms.ReasonThread
 	}
+	return u.addItem(ctx, rec, message, reason)
+}
+
+// addItem adds the item for rec, which is the message that addresses the user, or an edit of it.
+func (u *unreadScan) addItem(ctx context.Context, rec, message comms.Record, reason string) (err error) {
+	item := attention.Item(message, reason)
+	item.Seq, item.Time = rec.Seq, rec.Time
+	if item.Message, err = u.firstPart(ctx, message); err != nil {
+		return err
+	}
+	if _, _, isReply := message.Answer(); isReply || message.Fields.InThread() {
+		if item.Thread, err = u.threads.root(ctx, item.Message); err != nil {
+			return err
+		}
+	}
+	if message.Fields.InThread() {
+		item.Root = item.Thread
+	}
+	u.Items = append(u.Items, item)
 	return nil
 }
 
@@ -121,11 +135,6 @@ func (u *unreadScan) dropFiles(rec comms.Record) {
 	u.Items = slices.DeleteFunc(u.Items, func(item comms.UnreadItem) bool {
 		return item.Reason != comms.ReasonMention && slices.Contains(files, item.Seq)
 	})
-	for _, seq := range files {
-		if u.q.Reader.Reason(u.replies[seq], u.q.IsDirect) != comms.ReasonMention {
-			delete(u.replies, seq)
-		}
-	}
 }
 
 // firstPart returns the first part of a long message, or the record itself if there is none nearby.
@@ -143,53 +152,21 @@ func (u *unreadScan) firstPart(ctx context.Context, rec comms.Record) (uint64, e
 	return rec.Seq, nil
 }
 
-// addThreads adds the replies that address the user as a follower, and the roots of the items.
-func (u *unreadScan) addThreads(ctx context.Context) error {
-	rootOf, err := u.threadsOf(ctx, slices.Collect(maps.Keys(u.replies)), u.q.Deadline)
+// addressesFollower reports whether a reply addresses the user through its thread. Pass the replies in ascending order.
+func (u *unreadScan) addressesFollower(ctx context.Context, reply comms.Record) (bool, error) {
+	root, err := u.threads.root(ctx, reply.Seq)
 	if err != nil {
-		return err
+		return false, err
 	}
-	for i, item := range u.Items {
-		u.Items[i].Thread = rootOf[item.Message]
-		if u.replies[item.Message].Fields.InThread() {
-			u.Items[i].Root = rootOf[item.Message]
+	// The thread's input always replies to the root.
+	if to, _, _ := reply.Answer(); to.User == u.q.Reader.User && to.Seq != root {
+		return true, nil
+	}
+	if u.following[root] == nil {
+		if u.following[root], err = u.threads.following(ctx, root, u.q.Reader, u.choices[root]); err != nil {
+			return false, err
 		}
 	}
-	for _, item := range u.Items {
-		delete(u.replies, item.Seq)
-	}
-	choices, following := map[uint64]comms.ThreadChoice{}, map[uint64]*attention.Following{}
-	for _, choice := range u.q.Threads {
-		choices[choice.Root] = choice
-	}
-	for _, seq := range slices.Sorted(maps.Keys(rootOf)) {
-		rec, err := u.record(ctx, seq)
-		if err != nil {
-			return err
-		}
-		if rec.Seq == 0 {
-			continue
-		}
-		root := rootOf[seq]
-		to, _, _ := rec.Answer()
-		if following[root] == nil {
-			following[root] = u.q.Reader.Following(choices[root])
-			if to.Seq == root { // The root has expired, but its replies name its author.
-				following[root].Add(comms.Record{Seq: root, User: to.User})
-			}
-		}
-		isFollowed := following[root].Add(rec)
-		isReplyToUser := to.User == u.q.Reader.User && to.Seq != root // The thread's input always replies to the root.
-		isAsked := u.replies[seq].Seq != 0 && u.q.Ranges.Overlaps(seq, seq)
-		if !isAsked || !isFollowed && !isReplyToUser {
-			continue
-		}
-		item := attention.Item(rec, comms.ReasonThread)
-		item.Thread = root
-		if rec.Fields.InThread() {
-			item.Root = root
-		}
-		u.Items = append(u.Items, item)
-	}
-	return nil
+	u.following[root].skipTo(reply.Seq)
+	return u.following[root].Add(reply), nil
 }
