@@ -45,7 +45,8 @@
 // does. Every method is safe to call from the loop that reads events. Post,
 // PostRecord, Repost and Leave return immediately. Send, Join, Create, History
 // and others wait for a server; events that arrive meanwhile are buffered in
-// memory.
+// memory. To join rooms while others deliver a large backlog, call
+// JoinWhileReading from another goroutine.
 //
 // If the application stops reading events and has no call in progress, the
 // session stops reading from its servers, which eventually disconnect it. A bot

@@ -58,3 +58,39 @@ func TestCallsFailWithErrUnreadWhenEventQueueIsFull(t *testing.T) {
 		})
 	}
 }
+
+func TestJoinWhileReadingLeavesTheBacklogOnTheServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, dial := newPipeCluster("s1")
+		defer c.wg.Wait()
+		s, err := client.Connect(t.Context(), client.Options{Routers: []string{"router"}, User: "ada", Dial: dial})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		if err := s.Join(t.Context(), "go", nil); err != nil {
+			t.Fatal(err)
+		}
+		<-s.Events()
+		for range 600 {
+			c.shards["s1"].broadcast(comms.Presence{Room: "go", Count: 1})
+		}
+		synctest.Wait()
+		joined := make(chan error, 1)
+		go func() { joined <- s.JoinWhileReading(t.Context(), "tea", nil) }()
+		time.Sleep(time.Minute)
+		if len(joined) > 0 {
+			t.Fatalf("the join returned %v before the backlog was read", <-joined)
+		}
+		for {
+			select {
+			case <-s.Events():
+			case err := <-joined:
+				if err != nil {
+					t.Error(err)
+				}
+				return
+			}
+		}
+	})
+}

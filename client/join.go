@@ -34,12 +34,20 @@ const fullShardDelay = 5 * time.Second
 // The after argument selects the records to deliver as Message events: nil for new records only, FromStart for the
 // whole history, or a position for the records after it. If storage has lost the record at that position, a Cut event
 // follows, provided that the position includes an epoch.
+//
+// While Join waits, the session buffers the events of all its rooms without a limit; see JoinWhileReading.
 func (s *Session) Join(ctx context.Context, name string, after *comms.Position) error {
+	s.waitingJoins.Add(1)
+	defer s.waitingJoins.Add(-1)
+	return s.JoinWhileReading(ctx, name, after)
+}
+
+// JoinWhileReading is like Join, but keeps the limit of Options.EventBuffer, so that the backlog of other rooms stays on
+// the server. Another goroutine must read the events meanwhile.
+func (s *Session) JoinWhileReading(ctx context.Context, name string, after *comms.Position) error {
 	if err := asRefusal(comms.CheckRoomName(name)); err != nil {
 		return err
 	}
-	s.waitingJoins.Add(1)
-	defer s.waitingJoins.Add(-1)
 	if after != nil {
 		position := *after // The caller may modify *after once Join returns.
 		after = &position

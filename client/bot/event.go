@@ -105,7 +105,7 @@ func (in *inbox) newMessage(ctx context.Context, c converter, rec comms.Record) 
 	}
 	e := Event{Type: TypeMessage, Reason: in.reader.Reason(rec, isDirect)}
 	if e.Reason == "" && in.reader.DependsOnThread(rec, 0) {
-		if e.Reason, err = storedReason(ctx, in.session.Unread, c.room, rec.Seq); err != nil {
+		if e.Reason, err = in.rooms[c.room].reasons.of(ctx, in.session.Unread, c.room, rec.Seq); err != nil {
 			return nil, err
 		}
 	}
@@ -125,21 +125,27 @@ func (in *inbox) newMessage(ctx context.Context, c converter, rec comms.Record) 
 // unreadFunc is client.Session.Unread.
 type unreadFunc func(context.Context, comms.ListUnread) (comms.UnreadList, error)
 
-// storedReason asks the room's shard why a message addresses the account.
-func storedReason(ctx context.Context, unread unreadFunc, room string, seq uint64) (string, error) {
-	query := comms.ListUnread{Room: room, Rooms: []comms.UnreadQuery{{Room: room, Ranges: comms.Spans{{seq, seq}}}}}
-	for {
-		list, err := unread(ctx, query)
-		if err != nil || len(list.Rooms) == 0 {
+// storedReasons is a page of the shard's answers about which messages of a room address the account. One request covers
+// thousands of records, so a backlog of replies costs about as much as one of other messages.
+type storedReasons struct {
+	to    uint64 // the last record that the page covers
+	bySeq map[uint64]string
+}
+
+// of returns why a message addresses the account, or "". Pass the messages in ascending order.
+func (r *storedReasons) of(ctx context.Context, unread unreadFunc, room string, seq uint64) (string, error) {
+	asked := comms.UnreadQuery{Room: room, Ranges: comms.Spans{{seq, comms.MaxSeq}}}
+	for r.to < seq { // A page ends earlier if the message was edited meanwhile.
+		list, err := unread(ctx, comms.ListUnread{Room: room, Rooms: []comms.UnreadQuery{asked}})
+		if err != nil || len(list.Rooms) == 0 || list.Rooms[0].Head < seq {
 			return "", err
 		}
-		switch found := list.Rooms[0]; {
-		case len(found.Items) > 0:
-			return found.Items[0].Reason, nil
-		case found.To >= min(seq, found.Head): // The result ends earlier if the message was edited meanwhile.
-			return "", nil
+		r.to, r.bySeq = list.Rooms[0].To, map[uint64]string{}
+		for _, item := range list.Rooms[0].Items {
+			r.bySeq[item.Seq] = item.Reason
 		}
 	}
+	return r.bySeq[seq], nil
 }
 
 const (

@@ -26,7 +26,7 @@ type InboxOptions struct {
 	All    bool      // deliver all events, and not only the gaps and those with a Reason
 	Manual bool      // leave acknowledging to Bot.Acknowledge
 	Since  time.Time // skip older events
-	Ready  func()    // if set, it is called once the present rooms are followed
+	Ready  func()    // if set, it is called before the first event, once no new one can be missed
 }
 
 // Follow passes the events of the bot's present and future rooms to handle, in order within each room. It returns
@@ -40,12 +40,14 @@ func (b *Bot) Follow(ctx context.Context, opts InboxOptions, handle func(Event) 
 	if err != nil {
 		return err
 	}
-	defer s.Close()
 	in := &inbox{
 		stream: s, session: b.Session, isDirect: b.IsDirect, opts: opts, handle: handle, follower: follow.Follower{Public: true},
 		personal: comms.PersonalRoom(s.User()), rooms: map[string]*place{}, skipped: map[string]bool{}, saves: maxSaveBurst,
 		reader: attention.Reader{User: s.User(), IsPrivateServer: s.Server().Private},
 	}
+	in.joins.results = make(chan error, 1)
+	defer in.joins.running.Wait()
+	defer s.Close()
 	err = in.run(ctx, b.ended)
 	saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
 	defer cancel()
@@ -66,8 +68,9 @@ func (b *Bot) Acknowledge(ctx context.Context, cursor string) error {
 // inbox is the state of one Follow.
 type inbox struct {
 	// stream only joins rooms, and session makes all other requests. A session that awaits a response buffers events
-	// without limit, whereas an idle one leaves a slow handler's backlog on the server.
+	// without limit, whereas stream leaves a slow handler's backlog on the server.
 	stream, session *client.Session
+	joins           joinQueue
 
 	opts     InboxOptions
 	handle   func(Event) error
@@ -75,7 +78,7 @@ type inbox struct {
 	reader   attention.Reader
 	follower follow.Follower
 	personal string            // the account's personal room, which holds its room list and its positions
-	rooms    map[string]*place // the joined rooms
+	rooms    map[string]*place // the rooms that are joined, or in joins
 	skipped  map[string]bool   // the rooms that reportSkipped has reported
 	saves    int               // how many positions may be written now
 
@@ -84,10 +87,12 @@ type inbox struct {
 
 // place is the progress in one room.
 type place struct {
+	room      string
 	done      comms.Position // the last record that was handled or skipped
 	delivered uint64         // the last record that had an event
 	saved     uint64         // the stored position
 	guard     loopGuard
+	reasons   storedReasons
 	// editedMentions has the messages that were already edited when they were delivered as mentions. The edit that has
 	// added the mention is then no news.
 	editedMentions map[uint64]bool
@@ -106,6 +111,7 @@ func (in *inbox) run(ctx, loggedIn context.Context) error {
 	defer saving.Stop()
 	defer syncing.Stop()
 	for err == nil {
+		in.joinNext(ctx)
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -115,9 +121,11 @@ func (in *inbox) run(ctx, loggedIn context.Context) error {
 			in.saves = min(in.saves+1, maxSaveBurst)
 			in.save(ctx)
 		case <-syncing.C:
-			if events := in.stream.Events(); in.isIncomplete && len(events) < cap(events) { // A join would buffer more.
+			if in.isIncomplete && len(in.joins.waiting) == 0 {
 				err = in.sync(ctx)
 			}
+		case result := <-in.joins.results:
+			err = in.endJoin(ctx, result)
 		case event, isOpen := <-in.stream.Events():
 			if !isOpen {
 				return client.ErrClosed
@@ -143,7 +151,7 @@ func (in *inbox) apply(ctx context.Context, event client.Event) error {
 			return in.applyPersonal(ctx, e)
 		}
 		if p := in.rooms[e.Room]; p != nil {
-			p.saved = min(p.saved, e.At-min(e.At, 1))
+			p.saved, p.reasons = min(p.saved, e.At-min(e.At, 1)), storedReasons{}
 			return in.deliver(e.Room, comms.Position{Seq: e.At}, Event{Type: TypeGap, Message: Message{Room: e.Room}})
 		}
 	case client.Message:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"strings"
+	"sync"
 	"time"
 
 	"positivity-exchange/client"
@@ -12,6 +13,7 @@ import (
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
+	"positivity-exchange/resources/contain"
 )
 
 // additionDelay is how much later a mention can add a bot to a room than a mention that was posted after it. The
@@ -37,14 +39,11 @@ func (in *inbox) Membership(room string) (isIn, isJoining bool) { return in.room
 
 // sync joins the rooms in the account's room list, and leaves the others.
 func (in *inbox) sync(ctx context.Context) error {
-	facts, err := in.session.Facts(ctx, in.personal)
+	facts, values, err := in.settings(ctx)
 	if err != nil {
 		return err
 	}
-	values, listed := map[string]string{}, roomlist.Rooms(facts)
-	for _, fact := range facts {
-		values[fact.Key] = fact.Value
-	}
+	listed := roomlist.Rooms(facts)
 	for room := range in.rooms {
 		if _, isListed := listed[room]; !isListed {
 			in.drop(ctx, room)
@@ -56,14 +55,8 @@ func (in *inbox) sync(ctx context.Context) error {
 		return err
 	}
 	for _, room := range in.follower.Missing(facts, in) {
-		err := in.join(ctx, room, listed[room], skipsHistory, values)
-		if follow.IsLost(room, err, true) {
-			err = in.forget(ctx, room, values)
-		}
-		if refusal.Code(err) == comms.CodeTooMany {
-			err = in.reportSkipped(room, values[comms.FactInbox+room], err)
-		}
-		if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed {
+		err := in.add(ctx, room, listed[room], skipsHistory, values)
+		if err := in.handleRejection(ctx, room, values[comms.FactInbox+room], err); err != nil {
 			return err
 		}
 	}
@@ -72,6 +65,30 @@ func (in *inbox) sync(ctx context.Context) error {
 		return in.setFact(ctx, comms.FactInbox+in.personal, "0")
 	}
 	return nil
+}
+
+// settings returns the account's settings, and their values by key.
+func (in *inbox) settings(ctx context.Context) (facts []comms.Fact, values map[string]string, err error) {
+	facts, err = in.session.Facts(ctx, in.personal)
+	values = map[string]string{}
+	for _, fact := range facts {
+		values[fact.Key] = fact.Value
+	}
+	return facts, values, err
+}
+
+// handleRejection takes the result of adding or joining a room, and returns it if it must end Follow.
+func (in *inbox) handleRejection(ctx context.Context, room, position string, err error) error {
+	if follow.IsLost(room, err, true) {
+		err = in.forget(ctx, room)
+	}
+	switch refusal.Code(err) {
+	case comms.CodeTooMany:
+		return in.reportSkipped(room, position, err)
+	case comms.CodeNoRoom, comms.CodeNotAllowed:
+		return nil
+	}
+	return err
 }
 
 // reportSkipped delivers a gap for a room that exceeds a limit, once. Ending Follow instead would let any user stop the bot.
@@ -95,16 +112,20 @@ func (in *inbox) isFirstRunOfPerson(ctx context.Context, values map[string]strin
 }
 
 // forget removes a private room that has rejected the bot from its list, and the position in it.
-func (in *inbox) forget(ctx context.Context, room string, values map[string]string) error {
-	err := in.setFact(ctx, comms.FactInbox+room, "")
+func (in *inbox) forget(ctx context.Context, room string) error {
+	_, values, err := in.settings(ctx)
+	if err != nil {
+		return err
+	}
+	err = in.setFact(ctx, comms.FactInbox+room, "")
 	for _, fact := range follow.Removals(room, func(key string) string { return values[key] }) {
 		err = cmp.Or(err, in.setFact(ctx, fact.Key, ""))
 	}
 	return err
 }
 
-// join follows a room from its stored position, or else stores where it starts. For listedAfter, see roomlist.Entry.After.
-func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skipsHistory bool, values map[string]string) error {
+// add follows a room from its stored position, or else stores where it starts. For listedAfter, see roomlist.Entry.After.
+func (in *inbox) add(ctx context.Context, room string, listedAfter uint64, skipsHistory bool, values map[string]string) error {
 	stored, _ := comms.ParsePosition(values[comms.FactInbox+room])
 	start := stored
 	if stored == nil || stored.Seq < listedAfter { // The bot may have left the room, and have been added again.
@@ -124,11 +145,46 @@ func (in *inbox) join(ctx context.Context, room string, listedAfter uint64, skip
 			return err
 		}
 	}
-	if err := in.stream.Join(ctx, room, start); err != nil {
-		return err
-	}
-	in.rooms[room] = &place{done: *start, saved: start.Seq, editedMentions: map[uint64]bool{}}
+	in.rooms[room] = &place{room: room, done: *start, saved: start.Seq, editedMentions: map[uint64]bool{}}
+	in.joins.waiting = append(in.joins.waiting, in.rooms[room])
 	return nil
+}
+
+// joinQueue holds the rooms that the stream has yet to join. It joins them in order, while the inbox handles the events of
+// the earlier ones.
+type joinQueue struct {
+	waiting   []*place
+	isJoining bool // the first of waiting is being joined
+	results   chan error
+	running   sync.WaitGroup
+}
+
+// joinNext starts a join, unless one is in progress or none is needed. Pass its result to endJoin.
+func (in *inbox) joinNext(ctx context.Context) {
+	q := &in.joins
+	if q.isJoining || len(q.waiting) == 0 {
+		return
+	}
+	q.isJoining = true
+	room, start := q.waiting[0].room, q.waiting[0].done
+	q.running.Go(func() {
+		defer contain.Guard(ctx)
+		q.results <- in.stream.JoinWhileReading(ctx, room, &start)
+	})
+}
+
+func (in *inbox) endJoin(ctx context.Context, err error) error {
+	p := in.joins.waiting[0]
+	in.joins.waiting, in.joins.isJoining = in.joins.waiting[1:], false
+	if in.rooms[p.room] != p { // The room has left the list in the meantime.
+		in.stream.Leave(ctx, p.room) //nolint:errcheck // The join may have failed.
+		return nil
+	}
+	if err != nil {
+		delete(in.rooms, p.room)
+		in.isIncomplete = true
+	}
+	return in.handleRejection(ctx, p.room, p.done.String(), err)
 }
 
 // findStart returns the number of the last record before those that concern the bot.

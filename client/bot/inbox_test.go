@@ -61,12 +61,12 @@ func TestLoopGuard(t *testing.T) {
 }
 
 func TestReplyThatIsEditedDuringTheQueryIsNotMissed(t *testing.T) {
-	results := []comms.RoomUnread{{To: 6, Head: 7}, {To: 8, Head: 8, Items: []comms.UnreadItem{{Reason: comms.ReasonThread}}}}
+	results := []comms.RoomUnread{{To: 6, Head: 7}, {To: 8, Head: 8, Items: []comms.UnreadItem{{Seq: 7, Reason: comms.ReasonThread}}}}
 	unread := func(context.Context, comms.ListUnread) (list comms.UnreadList, err error) {
 		list.Rooms, results = results[:1], results[1:]
 		return list, nil
 	}
-	if got, err := storedReason(t.Context(), unread, "ops", 7); got != comms.ReasonThread {
+	if got, err := new(storedReasons).of(t.Context(), unread, "ops", 7); got != comms.ReasonThread {
 		t.Errorf("got %q, %v; want %q", got, err, comms.ReasonThread)
 	}
 }
@@ -116,5 +116,27 @@ func TestBotsStopHearingEachOtherAfterTwentyTurns(t *testing.T) {
 				t.Errorf("thread %d, turn %d: withheld is %t", thread, turn, got)
 			}
 		}
+	}
+}
+
+func TestBacklogOfRepliesNeedsOneRequestPerPage(t *testing.T) {
+	const pageSize, head = 1000, 2500
+	requests := 0
+	unread := func(_ context.Context, q comms.ListUnread) (comms.UnreadList, error) {
+		requests++
+		first := q.Rooms[0].Ranges.First()
+		found := comms.RoomUnread{To: min(first+pageSize-1, head), Head: head}
+		found.Items = []comms.UnreadItem{{Seq: first + 1, Reason: comms.ReasonThread}}
+		return comms.UnreadList{Rooms: []comms.RoomUnread{found}}, nil
+	}
+	var reasons storedReasons
+	var addressed []uint64
+	for seq := uint64(1); seq <= head; seq++ {
+		if reason, _ := reasons.of(t.Context(), unread, "ops", seq); reason != "" {
+			addressed = append(addressed, seq)
+		}
+	}
+	if want := []uint64{2, 1002, 2002}; requests != 3 || !slices.Equal(addressed, want) {
+		t.Errorf("got %v in %d requests, want %v in 3", addressed, requests, want)
 	}
 }
