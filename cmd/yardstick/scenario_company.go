@@ -29,6 +29,9 @@ const (
 
 // searchCompany measures searches in a company's history, and compares them with those of the --against build.
 func searchCompany(b *bench, f *metrics) (err error) {
+	if b.Bool("growth") {
+		return measureCompanyGrowth(b)
+	}
 	own := b.pxCluster(3, filepath.Join(b.dir, "company"))
 	if b.company == nil {
 		if b.company, err = newCompany(b.String("size")); err != nil {

@@ -92,8 +92,9 @@ func TestImportsFollowArchitecture(t *testing.T) {
 			}) {
 				t.Errorf("%s imports %s, but must have no side effects", pkg, imported)
 			}
-			if (pkg == "comms/wsconn" || pkg == "cmd/internal/gateway/botapi") && strings.HasPrefix(imported, "github.com/coder/websocket") {
-				continue // The library has two owners: client/web for pages, and this package for the protocol.
+			webSocketUsers := []string{"comms/wsconn", "cmd/internal/gateway/botapi", "cmd/yardstick"}
+			if slices.Contains(webSocketUsers, pkg) && strings.HasPrefix(imported, "github.com/coder/websocket") {
+				continue // Besides client/web for pages, these packages speak a protocol over WebSocket.
 			}
 			if pkg == "shard/roomlog/sqlitelog" && strings.HasPrefix(imported, "github.com/cespare/xxhash") {
 				continue // The library has two owners: membership for partitions, and this package for checksums.
