@@ -172,8 +172,7 @@ func (c *core) requireAccount() bool {
 		c.Fail(noConnection)
 		return false
 	case !s.Own():
-		c.Fail("this command requires an account; %s",
-			c.st.Advice("use /register to register "+c.st.User, "register "+state.InAccountPanel))
+		c.Fail("this command requires an account; %s", c.registerAdvice())
 		return false
 	}
 	return true

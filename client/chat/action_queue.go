@@ -38,20 +38,12 @@ var (
 
 // Queue transmits a client's messages and actions. Only the event loop may use it.
 type Queue struct {
+	*core
 	Changes
-	st      *state.State
-	effects *Effects
-	client  QueueClient
 
 	jobs     map[*pending.Action]*Job
 	revised  map[string]string // see Revise: the new texts by message ID
 	hasTimer bool
-}
-
-// QueueClient has what a Queue needs of its client.
-type QueueClient struct {
-	Session func() *client.Session  // may return nil
-	Fail    func(client.SendFailed) // applies the failure of a message that the queue rejects itself
 }
 
 // Job is the work of an action.
@@ -64,10 +56,8 @@ type Job struct {
 	steppedAt, reachedAt time.Time          // when the queue last visited the job, and when its room was last reachable then
 }
 
-// NewQueue returns a queue that changes st.
-func NewQueue(st *state.State, effects *Effects, c QueueClient) *Queue {
-	return &Queue{st: st, effects: effects, client: c, jobs: map[*pending.Action]*Job{}, revised: map[string]string{}}
-}
+// fail applies the failure of a message that the queue rejects itself.
+func (q *Queue) fail(e client.SendFailed) { *q.st = q.st.Apply(e) }
 
 // wallTime is the current time by a clock that continues while the computer sleeps.
 func wallTime() time.Time { return time.Now().Round(0) }
@@ -91,7 +81,7 @@ func (q *Queue) Add(a *pending.Action, job Job) {
 
 // Step transmits whatever need not wait any longer. Call it after every event of the session.
 func (q *Queue) Step() {
-	s := q.client.Session()
+	s := q.session
 	if s == nil {
 		return
 	}
@@ -102,7 +92,7 @@ func (q *Queue) Step() {
 	}
 	for _, r := range q.st.Rooms {
 		if len(r.Waiting) > 0 {
-			q.submit(s, r.Name)
+			q.submit(r.Name)
 		}
 	}
 	if len(q.jobs) > 0 && !q.hasTimer {
@@ -125,7 +115,7 @@ func (q *Queue) stepInterval() time.Duration {
 
 func (q *Queue) stepAction(s *client.Session, a *pending.Action, job *Job) {
 	now, isReachable := wallTime(), q.st.IsReachable(a.Room)
-	isStale := a.Expires() && now.Sub(job.reachedAt) > staleAfter
+	isStale := a.Expires() && !q.opts.Unattended && now.Sub(job.reachedAt) > staleAfter
 	if isReachable {
 		a.Connected += max(0, now.Sub(job.steppedAt))
 		job.reachedAt = now
@@ -152,9 +142,9 @@ func (q *Queue) transmit(s *client.Session, a *pending.Action, job *Job) {
 		q.Step()
 	}
 	if a.Fact == (comms.Fact{}) { // No later line depends on its records.
-		q.effects.Start(func(context.Context) func() {
+		q.effects.Go(func() { // The action outlasts the Task of its line.
 			err := job.Run(ctx)
-			return func() { end(err) }
+			q.effects.Deliver(func() { end(err) })
 		})
 		return
 	}
@@ -175,7 +165,7 @@ func (q *Queue) end(a *pending.Action, err error) {
 	later := q.st.Pending.Actions()[slices.Index(q.st.Pending.Actions(), a)+1:]
 	if err != nil && a.Kind == pending.ActionRemoval {
 		for _, failure := range q.st.Withheld(a) {
-			q.client.Fail(failure)
+			q.fail(failure)
 		}
 		for _, other := range later {
 			if other.Room == a.Room && other.HasText() {
@@ -230,34 +220,34 @@ func (q *Queue) endPause(room string) {
 }
 
 // submit passes a room's records to the session, as far as they need not wait.
-func (q *Queue) submit(s *client.Session, room string) {
+func (q *Queue) submit(room string) {
 	r := q.st.Room(room)
 	for _, failure := range r.ExcessInSlowMode() {
-		q.client.Fail(failure)
+		q.fail(failure)
 	}
 	for _, l := range r.Unposted() {
 		if r.Slow.IsPaused || !q.st.MayTransmit(room, l.ID) {
 			return
 		}
-		q.post(s, room, l, r.Slow.Every != 0 && l.IsLocal && l.Kind == comms.KindMessage)
+		q.post(room, l, r.Slow.Every != 0 && l.IsLocal && l.Kind == comms.KindMessage)
 	}
 }
 
-func (q *Queue) post(s *client.Session, room string, l state.Line, noWait bool) {
+func (q *Queue) post(room string, l state.Line, noWait bool) {
 	p := l.Pending(room)
 	p.NoWait, p.IsNew = noWait, l.IsNew
 	if l.IsNew {
 		p.Seen = q.st.Room(room).Last
 	}
 	*q.st = q.st.Submitted(p)
-	if _, err := s.PostRecord(p); err != nil {
-		q.client.Fail(client.SendFailed{Room: room, ID: l.ID, Err: err})
+	if _, err := q.postRecord(p); err != nil {
+		q.fail(client.SendFailed{Room: room, ID: l.ID, Err: err})
 	}
 }
 
 // HandOver gives the messages that wait for slow mode to the room's shard, which posts them after the user has gone.
 func (q *Queue) HandOver(room string) {
-	s, r := q.client.Session(), q.st.Room(room)
+	s, r := q.session, q.st.Room(room)
 	if s == nil || r == nil {
 		return
 	}
@@ -268,7 +258,7 @@ func (q *Queue) HandOver(room string) {
 		if l.HasChange || !q.st.MayTransmit(room, l.ID) {
 			return
 		}
-		q.post(s, room, l, false)
+		q.post(room, l, false)
 	}
 }
 
@@ -304,7 +294,7 @@ func (q *Queue) reviseCopy(m client.Message) {
 	delete(q.revised, id)
 	// The copy also counts as the acknowledgement of the revised message, if that is in flight under the same ID.
 	mayBeCopy := !m.Mine || part.Count == 0
-	if s := q.client.Session(); mayBeCopy && (state.Line{Record: m.Record}).Text() != text {
+	if s := q.session; mayBeCopy && (state.Line{Record: m.Record}).Text() != text {
 		*q.st = q.st.WithoutWaiting(m.Room, id) // A shard rejects another text under the same ID.
 		fact := comms.ChangeOf(m.Seq, text)
 		q.Add(stateAt(*q.st, m.Room, 0).NewAction(m.Room, fact, commandFor(fact)), Job{

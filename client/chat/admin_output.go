@@ -15,21 +15,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Admin runs /admin.
-func (c *commands) Admin(args string) { RunAdmin(c, args, c.opts.Web, c.Location()) }
-
-// RunAdmin runs /admin in a program, and prints the result. Without arguments, it lists the subcommands. web is as in
-// Admin.
-func RunAdmin(p command.Program, args, web string, zone *time.Location) {
+// Admin runs /admin, and prints the result. Without arguments, it lists the subcommands.
+func (c *commands) Admin(args string) {
+	web, zone := c.opts.Web, c.Location()
 	if args == "" {
-		for _, c := range adminCommands() {
-			p.Tell(p.State().ListItem("/admin " + c.name + " " + c.args + ": " + c.does))
+		for _, sub := range adminCommands() {
+			c.Tell(c.State().ListItem("/admin " + sub.name + " " + sub.args + ": " + sub.does))
 		}
 		return
 	}
-	st := p.State()
+	st := c.State()
 	args = completeReport(&st, args)
-	p.Query(command.QueryOptions{Moderates: true}, func(ctx context.Context, s *client.Session) (command.Lines, error) {
+	c.Query(command.QueryOptions{Moderates: true}, func(ctx context.Context, s *client.Session) (command.Lines, error) {
 		result, err := Admin{Session: s, Web: web}.Run(ctx, args)
 		if result.Changed != "" {
 			_, _ = st.Profiles.Fetch(ctx, s, result.Changed) // After an error, the mark follows within a minute.

@@ -31,6 +31,40 @@ type Effects struct {
 	MinTimeout time.Duration   // lower bound for request timeouts; 0: use the defaults
 
 	awaited atomic.Int32 // the requests whose results have not been delivered, except those with BackgroundTimeout
+	task    *Task        // receives the work that starts now; nil outside Track
+}
+
+// Task counts the work that has one cause, such as an input line. The zero value is done.
+type Task struct{ pending int }
+
+// IsDone reports whether the results of all the task's work have run.
+func (t *Task) IsDone() bool { return t.pending == 0 }
+
+// Track calls start, and adds to a task what it passes to Start and to the Request methods. The work that the results
+// start belongs to the task too. Only the event loop may call these methods.
+func (e *Effects) Track(task *Task, start func()) {
+	outer := e.task
+	defer func() { e.task = outer }()
+	e.task = task
+	start()
+}
+
+// tracked returns work that counts for the current task, if there is one, until its result has run.
+func (e *Effects) tracked(work func(context.Context) func()) func(context.Context) func() {
+	task := e.task
+	if task == nil {
+		return work
+	}
+	task.pending++
+	return func(ctx context.Context) func() {
+		then := work(ctx)
+		return func() {
+			task.pending--
+			if then != nil {
+				e.Track(task, then)
+			}
+		}
+	}
 }
 
 // Go runs work in a new goroutine, for which Wait waits.
@@ -43,6 +77,7 @@ func (e *Effects) Go(work func()) {
 
 // Start runs wait in a new goroutine, and then runs the function that wait returns, if any, in the event loop.
 func (e *Effects) Start(wait func(ctx context.Context) (then func())) {
+	wait = e.tracked(wait)
 	e.Go(func() {
 		if then := wait(e.Ctx); then != nil {
 			e.Deliver(then)
@@ -64,6 +99,7 @@ func (e *Effects) RequestWithTimeout(timeout time.Duration, request func(ctx con
 		weight = 1
 	}
 	e.awaited.Add(weight)
+	request = e.tracked(request)
 	e.Go(func() {
 		defer e.awaited.Add(-weight)
 		ctx, cancel := context.WithTimeout(e.Ctx, max(e.MinTimeout, timeout))

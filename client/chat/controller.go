@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/contain"
@@ -45,10 +46,10 @@ type Controller struct {
 	follower         follow.Follower
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
-	reminders        Announced
+	reminders        announcedReminders
 	notes            []waitingNote
 	listed           listedMessages // see ScheduledRows
-	problems         ProblemChecks
+	problems         problemChecks
 	linked           []linkedMessage
 	resume           resumption
 	membersRoom      string    // the room for which loadActiveMembers has last run
@@ -118,8 +119,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 			c.loadPersonalRoom()
 		}
 	}}
-	fail := func(e client.SendFailed) { *st = st.Apply(e) }
-	shared.queue = NewQueue(st, effects, QueueClient{Session: c.Session, Fail: fail})
+	shared.queue = &Queue{core: shared, jobs: map[*pending.Action]*Job{}, revised: map[string]string{}}
 	c.input = Input{core: shared, owner: c}
 	c.threads = threadLoader{core: shared}
 	c.links = previewLoader{core: shared}
@@ -167,7 +167,19 @@ func (c *Controller) Start() {
 	}
 }
 
-// Session returns the current session, or nil if there is none. The controller closes it.
+// Adopt replaces Start for a front end that has logged in by itself. It waits briefly for the account's room list, which
+// decides the initial room. The controller then saves no state. The front end ends with HandOver instead of Finish,
+// Stop and Close, and closes the session.
+func (c *Controller) Adopt(s *client.Session) {
+	c.st.Connect.Router = lineedit.NewInput(strings.Join(c.opts.Routers, ","))
+	c.useSession(s)
+	if s.Own() && !c.opts.NamedRoomsOnly {
+		c.restoreRoomList(loadRemoteState(c.effects.Ctx, s, false).facts)
+	}
+	c.enterRooms()
+}
+
+// Session returns the current session, or nil if there is none. Close closes it.
 func (c *Controller) Session() *client.Session { return c.session }
 
 // Search returns the controller's search.
@@ -207,9 +219,11 @@ func (c *Controller) Maintain() {
 	c.links.load()
 	c.history.fetchOwnerRole()
 	c.history.reportCaughtUp()
-	c.reads.syncReadMarks()
-	c.reads.storeSeenAhead()
-	c.reads.requestReceipt()
+	if !c.opts.KeepsUnread {
+		c.reads.syncReadMarks()
+		c.reads.storeSeenAhead()
+		c.reads.requestReceipt()
+	}
 	c.reminders.Announce(*c.st, c.effects, c.session, c.alertOfReminder)
 	c.input.maintain()
 	c.updateStatus()
@@ -227,9 +241,7 @@ func (c *Controller) Maintain() {
 func (c *Controller) Stop(cancel context.CancelFunc) {
 	defer contain.Recover(cancel) // The state may be broken by an earlier panic, and Close must still run.
 	c.persist.save(true)          //nolint:errcheck // save early, as an effect may be slow to end; Close saves again and reports errors
-	for _, r := range c.st.Rooms {
-		c.queue.HandOver(r.Name)
-	}
+	c.HandOver()
 	c.reads.awaitReceipt()
 	keepRead := c.reads.prepareStoreRead()
 	cancel()
@@ -238,6 +250,13 @@ func (c *Controller) Stop(cancel context.CancelFunc) {
 		ctx, stop := context.WithTimeout(context.Background(), exitReadTimeout)
 		keepRead(ctx) //nolint:errcheck // the read positions are sent at the next start
 		stop()
+	}
+}
+
+// HandOver gives the messages that wait for slow mode to their shards, which post them after the user has gone.
+func (c *Controller) HandOver() {
+	for _, r := range c.st.Rooms {
+		c.queue.HandOver(r.Name)
 	}
 }
 

@@ -58,7 +58,7 @@ func (c *Controller) dropPublicRooms() {
 		return
 	}
 	before := *c.st
-	*c.st = c.st.WithoutLostRooms()
+	c.dropRoom(c.st.WithoutLostRooms())
 	for _, r := range before.Rooms {
 		if !c.st.MayOpen(r.Name) {
 			c.search.forgetRoom(r.Name)
@@ -75,7 +75,6 @@ func (c *Controller) dropPublicRooms() {
 		// Omit the lost room's draft, which WithoutLostRooms has already listed as not sent.
 		withoutDraft := state.State{RoomList: state.RoomList{Active: before.Active}}
 		c.failIfRoomChanged(withoutDraft, before.Active)
-		c.join(c.st.Active)
 	}
 }
 

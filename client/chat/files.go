@@ -108,6 +108,9 @@ func (c *Controller) SaveThen(seq uint64, then func(path string)) bool {
 		return func() {
 			c.st.Notice = ""
 			c.printIn(room, text)
+			if len(paths) < len(files) {
+				c.emit(SaveFailed{})
+			}
 			for _, path := range paths {
 				then(path)
 			}
@@ -118,7 +121,7 @@ func (c *Controller) SaveThen(seq uint64, then func(path string)) bool {
 
 // showProgress returns a function with which a background transfer shows its progress in the status line.
 func (c *core) showProgress() func(filetransfer.Progress) {
-	return filetransfer.Throttle(progressInterval, func(p filetransfer.Progress) {
+	return filetransfer.Throttle(cmp.Or(c.opts.ProgressInterval, progressInterval), func(p filetransfer.Progress) {
 		c.effects.Deliver(func() { c.Say("%s", p) })
 	})
 }

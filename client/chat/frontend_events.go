@@ -32,7 +32,17 @@ func (a Alert) Body() string {
 
 // NoticeChanged reports that State.Notice has been set, possibly to the same text, so its display time starts again.
 // IsError is false for a confirmation or a hint.
-type NoticeChanged struct{ IsError bool }
+type NoticeChanged struct {
+	Text    string
+	IsError bool
+}
+
+// Output is a line for a front end that prints: a command's output, or a notice about the bots in a room. A screen
+// finds the same text in the state.
+type Output struct{ Text string }
+
+// SaveFailed reports that /save has not saved all files. An Output has the reason.
+type SaveFailed struct{}
 
 // ConfigChanged reports that Controller.Config has changed.
 type ConfigChanged struct{}
@@ -47,6 +57,8 @@ type DeviceLinkCreated struct{ Link string }
 func (DeviceLinkCreated) event() {}
 func (Alert) event()             {}
 func (NoticeChanged) event()     {}
+func (Output) event()            {}
+func (SaveFailed) event()        {}
 func (ConfigChanged) event()     {}
 func (ClusterChanged) event()    {}
 

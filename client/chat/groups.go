@@ -68,7 +68,7 @@ func loadMembers(ctx context.Context, s *client.Session, room string) ([]string,
 }
 
 // FollowMembers loads a group's members into st if e shows that the user has joined it, or that a role has changed. For
-// any private room, it then makes FindBots look again.
+// any private room, it then makes findBots look again.
 func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.Session) {
 	room := state.RoomOf(e)
 	if !comms.IsPrivate(room) || st.Room(room) == nil {

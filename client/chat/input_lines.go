@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
@@ -30,19 +31,21 @@ type Input struct {
 	previous       *pending.Written     // of the last line that the user has entered
 	waits          []wait               // oldest first
 	rooms          roomListLoading
-	isLookingAhead bool // see lookAhead
+	profiles       *people.Cache // the names that lines may use, even if State.Profiles is nil
+	isLookingAhead bool          // see lookAhead
 }
 
 // resolver returns the resolver for lines that are typed in the active room of st.
 func (q *Input) resolver(st state.State) command.Resolver {
+	st.Profiles = cmp.Or(st.Profiles, q.profiles)
 	return command.Resolver{
 		State: st, Zone: q.Location(), Clock: q.ClockLayout(), IsOffline: !q.CanQuery(""), IsLoadingRooms: q.isLoadingRooms(),
 		LacksHistory: q.lacksHistory(st.Current()), LacksThread: q.lacksThread(st.Current()),
 	}
 }
 
-// resolve returns what a line does if the user enters it now. sight has what only the draft can tell.
-func (q *Input) resolve(line string, sight pending.Sight) pending.Intent {
+// Resolve returns what a line does if the user enters it now. sight has what the state and the View cannot tell.
+func (q *Input) Resolve(line string, sight pending.Sight) pending.Intent {
 	resolver, d := q.resolver(*q.st), q.st.Pending.Destination()
 	sight.Previous = q.previous
 	sight.IsSending = d != nil || q.st.Current().HasPending()
@@ -68,12 +71,12 @@ func (q *Input) Intent() pending.Intent {
 	if q.st.Pending.Destination() == nil {
 		sight.Newest = q.st.Current().CommandAt
 	}
-	return q.resolve(line, sight)
+	return q.Resolve(line, sight)
 }
 
 // Run posts a line or runs its slash command, and reports whether it was accepted. If not, State.Notice has the reason.
 func (c *Controller) Run(line string, views Views) bool {
-	return c.input.enter(c.input.resolve(line, pending.Sight{}), views)
+	return c.input.enter(c.input.Resolve(line, pending.Sight{}), views)
 }
 
 // Submit runs the draft. If that is accepted, it clears the draft and the selection, and adds the line to the input
@@ -104,6 +107,20 @@ func isForOpeningPlace(line pending.Intent) bool {
 	return line.Sight.IsBlank && line.Opens == "" && command.NeedsDestination(line.Typed)
 }
 
+// Enter runs a line that is not in the draft, and reports whether it was accepted. A rejected line is listed as not
+// sent. If the following lines may be meant for another place, the input fails until the user chooses a room.
+func (q *Input) Enter(intent pending.Intent, views Views) bool {
+	if q.enter(intent, views) {
+		return true
+	}
+	q.setAside(intent)
+	if runner := (&commands{Controller: q.owner}); runner.mayMeanElsewhere(intent.Line) {
+		q.Withhold(q.st.Notice)
+	}
+	return false
+}
+
+// enter runs a line at once, or adds it to a destination. It returns false if the line is rejected and may be corrected.
 func (q *Input) enter(intent pending.Intent, views Views) bool {
 	q.views, q.previous = views, &pending.Written{}
 	intent.Written = q.previous
@@ -126,8 +143,8 @@ func (q *Input) enter(intent pending.Intent, views Views) bool {
 			return true
 		}
 		line, _ := syntax.Parse(intent.Line)
-		checksConnectionItself := line.Row().Needs == syntax.NeedsScreen && line.HasText()
-		mayLackConnection := !runner.Has(line.Row().Needs, cmp.Or(line.Room, q.st.Active)) || (checksConnectionItself && !q.CanQuery(""))
+		mayLackConnection := !runner.Has(line.Row().Needs, cmp.Or(line.Room, q.st.Active)) ||
+			(line.ChecksConnection() && !q.CanQuery(""))
 		return mayLackConnection && line.Opens() == syntax.NoPlace && q.setAside(intent)
 	}
 	d.Lines = append(d.Lines, intent)
@@ -251,7 +268,8 @@ func (q *Input) rejectLine(d *pending.Destination, mayMeanElsewhere bool) {
 
 // offerCorrection moves a destination's first line back into the input. It returns false if the user has gone on.
 func (q *Input) offerCorrection(d *pending.Destination) bool {
-	if d != q.st.Pending.Destination() || len(d.Lines) != 1 || !d.Draft.Empty() {
+	hasGoneOn := d != q.st.Pending.Destination() || len(d.Lines) != 1 || !d.Draft.Empty()
+	if hasGoneOn || q.opts.NoDraft {
 		return false
 	}
 	d.Lines, d.Draft = nil, lineedit.NewInput(d.Lines[0].Typed)
@@ -297,6 +315,7 @@ func (q *Input) lookUp(st state.State, query pending.Lookup, then func(error)) {
 		then(client.ErrClosed)
 		return
 	}
+	st.Profiles = cmp.Or(st.Profiles, q.profiles)
 	q.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
 		apply, err := command.LookUp(ctx, s, st, query)
 		return func() {

@@ -133,6 +133,16 @@ func (q *Input) isLoadingRooms() bool {
 	})
 }
 
+// IsCatchingUp reports whether the state may still lack some of the user's rooms, or their unread items.
+func (c *Controller) IsCatchingUp() bool {
+	return c.input.isLoadingRooms() || c.checks.isScheduled || len(c.checks.busyShards) > 0
+}
+
+// HasChanges reports whether an action or a change of a room has yet to end.
+func (c *Controller) HasChanges() bool {
+	return len(c.st.Pending.Actions()) > 0 || len(c.queue.then) > 0
+}
+
 // Progress is how far the screen is behind the user's last keys.
 type Progress int
 

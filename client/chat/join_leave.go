@@ -39,7 +39,7 @@ func (c *Controller) openRoom(name string) bool {
 		c.selection.Select(0)
 	}
 	if *c.st = c.st.Open(name); c.st.Active != name { // an invalid name, for which the state has set a notice
-		return false
+		return c.refuse("%s", c.st.Notice)
 	}
 	c.join(name)
 	c.history.loadActive()
@@ -114,6 +114,9 @@ func (c *Controller) reportLeftBehind(name string) {
 
 // openNextRoom replaces the active room, which the user has left, and reports whether there is another.
 func (c *Controller) openNextRoom() bool {
+	if c.opts.NamedRoomsOnly {
+		return false
+	}
 	left, next := c.st.Active, c.st.First()
 	if r := c.st.Room(c.st.Previous); r != nil && r.Place > 0 {
 		next = r.Name
@@ -203,10 +206,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 		if refused.Code == comms.CodeNoRoom {
 			// The messages of a visited room may be stored already, and keep their IDs. A page awaits its outcomes.
 			if c.st.Room(name).Visited || (c.opts.Browser && name != c.st.Active) {
-				active := c.st.Active
-				if *c.st = c.st.Forget(name); c.st.Active != active {
-					c.join(c.st.Active)
-				}
+				c.dropRoom(c.st.Forget(name))
 			} else {
 				c.evict(name)
 				c.missingRoom = name
@@ -224,10 +224,15 @@ func (c *Controller) handleJoinError(name string, err error) {
 }
 
 // evict removes a room that the user cannot enter. failIfRoomChanged keeps what the user has written there.
-func (c *Controller) evict(name string) {
+func (c *Controller) evict(name string) { c.dropRoom(c.st.Evict(name)) }
+
+// dropRoom applies a state from which a room has been removed. If another room has become active, it joins that one.
+func (c *Controller) dropRoom(next state.State) {
 	active := c.st.Active
-	*c.st = c.st.Evict(name)
-	if c.st.Active != active {
+	*c.st = next
+	if c.opts.NamedRoomsOnly {
+		c.st.Active = active
+	} else if c.st.Active != active {
 		c.join(c.st.Active)
 	}
 }
@@ -238,12 +243,9 @@ func (c *Controller) forgetDeletedRoom(name string, err error) {
 	label := c.st.Label(name)
 	ShareLeft(c.st.Personal, name, c.effects, c.session)
 	c.forgetMembership(name)
-	*c.st = c.st.Apply(client.Left{Room: name, Err: err}).Update(name, func(r *state.Room) {
+	c.dropRoom(c.st.Apply(client.Left{Room: name, Err: err}).Update(name, func(r *state.Room) {
 		r.Description, r.Posting.Refusal, r.Posting.NamesAt = "", label+" was deleted", ""
-	}).Forget(name)
-	if c.st.Active != name {
-		c.join(c.st.Active)
-	}
+	}).Forget(name))
 	c.Say("%s was deleted", label)
 }
 

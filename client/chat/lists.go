@@ -50,7 +50,7 @@ func (c *Controller) loadListedUsers(room, filter string) {
 		c.FindMembers(query, false)
 	}
 	if c.CanQuery("") {
-		findBotsIn(room, c.st, c.effects, c.session, func(string, string) {})
+		c.findBots(room)
 	}
 }
 

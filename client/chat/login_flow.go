@@ -148,15 +148,26 @@ func (c *Controller) startLogin(router string, request LoginRequest) {
 	})
 }
 
-// handleLoginSuccess adopts a new session: it opens the profile for the session's cluster and joins the profile's rooms.
+// handleLoginSuccess opens the profile for a new session's cluster, and joins the profile's rooms.
 func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, name string) {
-	c.session, c.sessionEvents = s, s.Events()
 	c.st.Connect.Busy, c.st.Connect.Taken, c.st.Offline = false, "", ""
 	c.st.Connect.Waiting = false
 	c.st.Connect.Name = lineedit.NewInput(name) // remove any device or invitation code from the field; a code works only once
 	if c.serverLink().Server != "" {
 		c.st.Connect.Router = lineedit.NewInput(strings.Join(routers, ","))
 	}
+	c.useSession(s)
+	if c.opts.Remote {
+		c.openRemoteState(name)
+	} else {
+		c.openClusterProfile(s.Cluster(), routers, name)
+	}
+	c.enterRooms()
+}
+
+// useSession makes a logged-in session the current one.
+func (c *Controller) useSession(s *client.Session) {
+	c.session, c.sessionEvents = s, s.Events()
 	c.login.roomsListed = c.opts.Browser
 	c.updateAccessInstructions()
 	c.links.reset()
@@ -166,11 +177,10 @@ func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, nam
 	if s.Own() {
 		*c.st = c.st.WithAccounts(s.User())
 	}
-	if c.opts.Remote {
-		c.openRemoteState(name)
-	} else {
-		c.openClusterProfile(s.Cluster(), routers, name)
-	}
+}
+
+// enterRooms opens the initial room of a new session, and joins the user's other rooms.
+func (c *Controller) enterRooms() {
 	if c.st.Page != state.PageChat {
 		c.st.Page = state.PageChat
 		c.openInitialRoom()

@@ -60,9 +60,9 @@ func (s *outgoingRunner) Remind(note command.Note) bool {
 	return s.StartGroup(members, client.Pending{})
 }
 
-func (c *Controller) postNote(screen command.Screen, room string, note command.Note, end func(error)) bool {
+func (c *Controller) postNote(program command.Program, room string, note command.Note, end func(error)) bool {
 	record := client.Pending{Room: room, Kind: comms.KindMessage, Content: note.Text}
-	if !screen.Share(record) {
+	if !program.Share(record) {
 		return false
 	}
 	c.notes = append(c.notes, waitingNote{record, note.Due, end})

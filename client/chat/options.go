@@ -8,8 +8,11 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/profile"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 )
 
 // Options configures a Controller.
@@ -72,6 +75,33 @@ type Options struct {
 	ClockLayout   func() string              // the layout of a time of day; nil: that of the configuration
 	CanTap        func() bool                // reports whether the user has a touch screen; nil: no
 
+	ProgressInterval time.Duration // the time between the notices of a file transfer; 0: that of a status line
+	RegisterWith     string        // what registers a guest's name, such as a command line; empty: /register
+	// ShowReminder replaces the notice and the Alert of a reminder that is due. It also gets those from before the login.
+	ShowReminder func(later.Entry, comms.Record)
+	// WrapCommands replaces some of the operations with which slash commands take effect; nil: none.
+	WrapCommands func(command.Program) command.Program
+
+	Limits
+
 	Now    func() time.Time // required
 	Logger *slog.Logger     // required
+}
+
+// Limits turns off parts of a Controller's work. The zero value suits a user at a screen.
+type Limits struct {
+	// KeepsUnread means that nothing counts as read: read positions, unread marks and reminders stay as they are.
+	KeepsUnread bool
+	// NoDraft means that the user cannot correct an entered line. A rejected line is listed as not sent instead.
+	NoDraft bool
+	// UsernamesOnly keeps display names out of the state, and therefore out of notices. Commands still accept them.
+	UsernamesOnly bool
+	// NamedRoomsOnly restricts the controller to the rooms that the input names. It loads neither the account's personal
+	// room nor the cluster's room list, and opens no other room in place of one that is left or lost.
+	NamedRoomsOnly bool
+	// NoHistory loads no earlier messages, so that a command without a number cannot choose one of them.
+	NoHistory bool
+	// Unattended means that no user is present to retry or to read advice. Messages and requests wait for slow mode and
+	// for the connection without a limit, and @here and @channel are sent as text, because a shard may reject them.
+	Unattended bool
 }

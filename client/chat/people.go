@@ -137,6 +137,10 @@ func (c *Controller) resetPeople() {
 	if c.st.Profiles == nil || c.st.Server.External { // In a shared cache, a name's form reveals its namesakes.
 		c.st.Profiles = &people.Cache{}
 	}
+	c.input.profiles = c.st.Profiles
+	if c.opts.UsernamesOnly {
+		c.st.Profiles = nil
+	}
 }
 
 // maintainPeople searches the directory for the name that the user is typing, and fetches the profiles that are due.
@@ -155,7 +159,7 @@ func (c *Controller) maintainPeople() {
 			c.st.Profiles.Name(user)
 		}
 	}
-	FindBots(c.st, c.effects, c.session, func(string, string) {}) // State.Subtitle shows the notices.
+	c.findBots(c.st.Active)
 	if c.opts.Now().Sub(c.peopleSearches.usedAt) > peopleSearchLifetime {
 		c.ForgetPeople()
 	}

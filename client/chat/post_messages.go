@@ -71,18 +71,35 @@ func (c *Controller) post(p client.Pending) bool {
 		c.postQueued(p.Room)
 		return true
 	}
-	if c.session == nil || c.st.MustQueue(p.Room) {
+	if c.mustQueue(p.Room) {
 		p.ID = c.ids.Next()
 		*c.st = c.st.QueueNew(p)
 		c.postQueued(p.Room)
 		return true
 	}
 	var err error
-	if p.ID, err = c.session.PostRecord(state.WithHere(p)); err != nil {
+	if p.ID, err = c.postRecord(p); err != nil {
 		return c.refuse("%v", err)
 	}
 	*c.st = c.st.Posted(p)
 	return true
+}
+
+// mustQueue reports whether a room's next record waits in the state, where the user can still take it back.
+func (c *Controller) mustQueue(room string) bool {
+	if r := c.st.Room(room); c.opts.Unattended && r != nil && r.In() {
+		return len(r.Unposted()) > 0
+	}
+	return c.session == nil || c.st.MustQueue(room)
+}
+
+// postRecord passes a record to the session, and returns its ID.
+func (c *core) postRecord(p client.Pending) (id string, err error) {
+	p = state.WithHere(p)
+	if c.opts.Unattended {
+		p.Here, p.Everyone = false, false
+	}
+	return c.session.PostRecord(p)
 }
 
 // postParts posts a message that is too long for one record as several parts.

@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -30,9 +31,11 @@ func (c *Controller) trimConversations(joined string) {
 func (c *Controller) joinPersonalRoom() {
 	c.st.Personal, c.reads = c.st.Personal.Remembered(), readMarks{core: c.core} // discard the previous login's data
 	c.pushFailure, c.joinedRooms = "", joinedRooms{}
-	c.problems, c.input.rooms = ProblemChecks{}, roomListLoading{giveUpAt: time.Now().Add(PageTimeout)}
+	c.problems, c.input.rooms = problemChecks{}, roomListLoading{giveUpAt: time.Now().Add(PageTimeout)}
 	c.resetPeople()
 	switch {
+	case c.opts.NamedRoomsOnly:
+		c.input.rooms = roomListLoading{}
 	case !c.session.Own():
 		c.st.Personal = state.Personal{} // guests have no ignore list
 	case !c.login.newName, c.st.Server.External:
@@ -90,8 +93,12 @@ func (c *Controller) reloadPersonalRoom(outdated state.Personal) {
 // openPrivateNamesake opens the user's private room "board" if the input has failed because no public room has that name.
 // A name from the command line is tried before the private rooms are known.
 func (c *Controller) openPrivateNamesake() {
-	d, room := c.st.Pending.Destination(), c.st.ResolveRoom(c.missingRoom)
+	d := c.st.Pending.Destination()
+	room, tie := c.st.FindRoom(c.missingRoom)
 	isAwaited := d.Phase() == pending.PhaseFailed && d.Label == "#"+c.missingRoom
+	if isAwaited && tie != nil {
+		c.Fail("%v", tie)
+	}
 	if !isAwaited || !comms.IsPrivate(room) || c.opts.Browser {
 		return
 	}
@@ -240,7 +247,7 @@ func (c *Controller) forgetIfHidden(room string) {
 // accountRequiredText returns the notice that private rooms require an account, with the command that gets the
 // current user one. A guest name assigned by the router cannot be registered.
 func (c *Controller) accountRequiredText() string {
-	if c.persist.saver == nil {
+	if c.persist.saver == nil && c.opts.RegisterWith == "" {
 		return AccountRequired + c.st.Advice("use /connect", "sign out") + " to choose a username"
 	}
 	return c.registerText()
@@ -248,7 +255,11 @@ func (c *Controller) accountRequiredText() string {
 
 // registerText returns the notice that private rooms require the user to register the current name.
 func (c *core) registerText() string {
-	return c.st.Advice(AccountRequiredText("/register"), AccountRequired+"register "+state.InAccountPanel)
+	return AccountRequired + c.registerAdvice()
+}
+
+func (c *core) registerAdvice() string {
+	return c.st.Advice("register with "+cmp.Or(c.opts.RegisterWith, "/register"), "register "+state.InAccountPanel)
 }
 
 // Write opens a direct conversation and posts a record there.

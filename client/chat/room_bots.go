@@ -4,20 +4,16 @@ import (
 	"context"
 	"slices"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
-// FindBots loads the members of the active room and the bots among them into st, if the room is private and its members
-// may have changed. It passes each new notice about the bots to announce.
-func FindBots(st *state.State, effects *Effects, s *client.Session, announce func(room, notice string)) {
-	findBotsIn(st.Active, st, effects, s, announce)
-}
-
-func findBotsIn(room string, st *state.State, effects *Effects, s *client.Session, announce func(room, notice string)) {
+// findBots loads the members of a room and the bots among them into the state, if the room is private and its members
+// may have changed. It emits each new notice about the bots.
+func (c *core) findBots(room string) {
+	st, effects, s := c.st, c.effects, c.session
 	r := st.Room(room)
 	if r == nil || !comms.IsPrivate(r.Name) || !r.In() || r.Bots.Asked == r.Bots.Changes {
 		return
@@ -60,7 +56,7 @@ func findBotsIn(room string, st *state.State, effects *Effects, s *client.Sessio
 			notices := people.BotNotices(bots)
 			for _, notice := range notices {
 				if !slices.Contains(r.Bots.Notices, notice) {
-					announce(room, notice)
+					c.emit(Output{st.Label(room) + ": " + notice})
 				}
 			}
 			*st = st.Update(room, func(r *state.Room) { r.Bots.Notices = notices })

@@ -19,10 +19,12 @@ import (
 // This file implements the slash commands that send a request about a room to the cluster, such as creating the room
 // and changing its settings.
 
-// CanQuery reports whether the room's shard or a router is reachable. If room is "", only a router counts.
+// CanQuery reports whether the room's shard or a router is reachable. If room is "", only a router counts. With
+// Limits.Unattended, every request may wait for the connection.
 func (c *core) CanQuery(room string) bool {
 	r := c.st.Room(room)
-	return c.session != nil && (c.st.Router.Up || r != nil && r.Joined && r.Link.State != client.LinkReconnecting)
+	reachesShard := r != nil && r.Joined && r.Link.State != client.LinkReconnecting
+	return c.session != nil && (c.st.Router.Up || reachesShard || c.opts.Unattended)
 }
 
 // Create creates a room and opens it. A room that already exists is opened too, because the client does not know every

@@ -15,7 +15,7 @@ const relistInterval = 10 * time.Second
 // listRooms fetches the rooms whose names begin with prefix into the room list. It shows notices only if the user
 // asked for the listing.
 func (c *Controller) listRooms(prefix string, userRequested bool) {
-	if c.st.Server.External {
+	if c.st.Server.External || c.opts.NamedRoomsOnly {
 		c.login.roomsListed = true
 		return
 	}

@@ -280,6 +280,7 @@ type SearchResults struct {
 	Rooms     []string      // the rooms to search
 	Text      string        // the query to highlight, for wordsearch.Hits; empty while there is no query
 	Found     []state.Match // newest first
+	Final     int           // how many of Found no later response can precede
 	Selected  int           // index into Found
 
 	Back    int64    // the time, in Unix milliseconds, back to which the search has gone; see state.Search.Back
@@ -307,8 +308,8 @@ func (s *Search) Results() SearchResults {
 		percent = s.core.st.Progress(m.Search)
 	}
 	return SearchResults{
-		Scope: m.scope, ScopeText: s.scopeText(), Rooms: m.Rooms, Text: m.text, Found: m.Found, Selected: s.selected,
-		Back: m.Back(), Limited: m.since > 0, Bounded: m.Bounded, Pending: pending, Percent: percent,
+		Scope: m.scope, ScopeText: s.scopeText(), Rooms: m.Rooms, Text: m.text, Found: m.Found, Final: m.Final(),
+		Selected: s.selected, Back: m.Back(), Limited: m.since > 0, Bounded: m.Bounded, Pending: pending, Percent: percent,
 		Failed: failed, Reason: reason, Problem: m.Query.Problem,
 	}
 }

@@ -55,8 +55,8 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 		m.Fail(part.Room, failed)
 		return
 	}
-	// Allow more time, since a slow response delays the search of no other room.
-	if len(m.Rooms) == 1 {
+	// Allow more time, since a slow response delays the search of no other room, or no user.
+	if len(m.Rooms) == 1 || s.core.opts.Unattended {
 		timeout = PageTimeout
 	}
 	ctx, stop := context.WithTimeout(s.core.effects.Ctx, timeout)

@@ -18,16 +18,16 @@ const (
 	problemReminder   = 24 * time.Hour
 )
 
-// ProblemChecks shows an operator the server's problems when they change, and once a day while they last. Each login
+// problemChecks shows an operator the server's problems when they change, and once a day while they last. Each login
 // starts with the zero value.
-type ProblemChecks struct {
+type problemChecks struct {
 	next    time.Time
 	shown   string // the last notice
 	shownAt time.Time
 }
 
 // Update asks for the server's problems if that is due. Call it often from the event loop, which also runs tell.
-func (p *ProblemChecks) Update(now time.Time, effects *Effects, s *client.Session, tell func(notice string)) {
+func (p *problemChecks) Update(now time.Time, effects *Effects, s *client.Session, tell func(notice string)) {
 	if now.Before(p.next) || !s.Own() || s.Server().External {
 		return
 	}

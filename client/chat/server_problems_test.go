@@ -30,7 +30,7 @@ func TestOnlyOperatorsAreToldOfLastingProblemsOnceADay(t *testing.T) {
 			a := startOnDevice(t, f, t.TempDir())
 			a.settle()
 			a.opts.Now = func() time.Time { return now }
-			a.problems = ProblemChecks{}
+			a.problems = problemChecks{}
 			for _, later := range []time.Duration{0, firstProblemCheck, problemCheckEvery, problemReminder} {
 				now = now.Add(later)
 				a.checkServerProblems()

@@ -51,8 +51,10 @@ func (c *Controller) Apply(e client.Event) {
 	c.links.apply(e)
 	c.listed.apply(e)
 	c.remindOfSignOn(before.SignOnReminder())
-	ReportUnreached(c.st, e, c.effects, c.session, c.Say)
-	ReportBlocked(c.st, e, c.effects, c.session, c.Say)
+	if !c.opts.Unattended {
+		ReportUnreached(c.st, e, c.effects, c.session, c.Say)
+		ReportBlocked(c.st, e, c.effects, c.session, c.Say)
+	}
 	switch e := e.(type) {
 	case client.Message:
 		c.deviceOutbox.acknowledge(e)

@@ -21,7 +21,7 @@ type Views interface {
 	Quit()
 }
 
-// commands implements command.Screen. It holds the operations that are reachable only through slash commands.
+// commands implements command.Program. It holds the operations that are reachable only through slash commands.
 type commands struct {
 	*Controller
 	Views
@@ -41,6 +41,9 @@ func (c *commands) runIntent(intent pending.Intent) bool {
 	c.typed = intent.Line
 	if line, _ := syntax.Parse(intent.Line); line.HasText() && line.Command != "schedule" {
 		c.CloseList()
+	}
+	if c.opts.WrapCommands != nil {
+		return command.Run(c.opts.WrapCommands(c), intent.Line)
 	}
 	return command.Run(c, intent.Line)
 }
@@ -76,7 +79,7 @@ func (c *commands) revise(room string, change pending.Revision) bool {
 	return true
 }
 
-var _ command.Screen = (*commands)(nil)
+var _ command.Program = (*commands)(nil)
 
 // State returns the current state, as if the line's destination were the active room.
 func (c *commands) State() state.State {

@@ -20,11 +20,12 @@ func (c *core) Fail(format string, args ...any) {
 }
 
 func (c *core) showNotice(event NoticeChanged, format string, args ...any) {
-	c.emit(event)
 	c.st.Notice = strings.Join(strings.Fields(markup.Clean(fmt.Sprintf(format, args...))), " ")
 	if !c.opts.Remote {
 		c.st.Notice = access.RewriteCommands(c.opts.Command, c.st.Connect.Router.String(), c.opts.Trust, c.st.Notice)
 	}
+	event.Text = c.st.Notice
+	c.emit(event)
 }
 
 // errorText describes a request's error for the user's front end.
@@ -60,6 +61,7 @@ func (c *core) printIn(room, text string) {
 		return
 	}
 	*c.st = c.st.Tell(room, text)
+	c.emit(Output{text})
 	c.ViewChanged()
 }
 

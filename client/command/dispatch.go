@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/comms/later"
 )
 
-// Program is the client that runs commands: line mode, or the chat.Controller of the full-screen client or the web
-// client. A method that returns a bool reports success, and has shown the reason for a failure. A command that only
-// sends requests and shows the result needs no method here: it uses Query.
+// Program is the client that runs commands, which client/chat implements. A method that returns a bool reports success,
+// and has shown the reason for a failure. A command that only sends requests and shows the result needs no method here:
+// it uses Query.
 type Program interface {
 	// State returns the current state. Messages go to its Active room.
 	State() state.State
@@ -48,11 +48,7 @@ type Program interface {
 	Schedule(args string) bool // runs /schedule
 	Admin(args string)         // runs a subcommand of /admin
 	Quit()
-}
 
-// Screen is a Program that keeps its rooms on a screen: the full-screen client or the web client.
-type Screen interface {
-	Program
 	Change(func(state.State) state.State)
 	Copy(count string) bool     // copies the last count messages; "" means one
 	Connect(server string) bool // prompts for a user name and server
@@ -116,11 +112,7 @@ func Run(p Program, typed string) bool {
 		}
 	}
 	if !p.Has(command.Needs, cmp.Or(line.Room, open)) {
-		what := "a connection; try again after reconnecting"
-		if command.Needs == syntax.NeedsScreen {
-			what = "the full-screen client"
-		}
-		p.Say("/%s requires %s", command.Name, what)
+		p.Say("/%s requires %s", command.Name, command.Needs.Describe())
 		return false
 	}
 	return h.run(p, line)
@@ -160,8 +152,7 @@ const (
 // Program. It returns nil Lines if there is nothing to show, and its Lines are ignored if it returns an error.
 type Request func(context.Context, *client.Session) (Lines, error)
 
-// QueryOptions describes how a Screen runs a Request. Line mode ignores them: it has its own timeouts, prints all
-// output alike, and never grants roles.
+// QueryOptions describes how a Program runs a Request.
 type QueryOptions struct {
 	Timeout   time.Duration // 0: long enough to load a page of history
 	Notice    bool          // the output is a brief confirmation, shown as by Say

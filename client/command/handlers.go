@@ -38,18 +38,18 @@ func handlers() map[string]handler {
 		"upload":         {run: runUpload},
 		"files":          {run: runFiles},
 		"save":           {run: runSave},
-		"copy":           {run: fullScreenOnly(Screen.Copy)},
-		"retry":          {run: fullScreenOnly(func(s Screen, _ string) bool { return s.Retry() })},
-		"discard":        {run: fullScreenOnly(runDiscard)},
+		"copy":           {run: withArgs(Program.Copy)},
+		"retry":          {run: withArgs(func(s Program, _ string) bool { return s.Retry() })},
+		"discard":        {run: withArgs(runDiscard)},
 		"dm":             {complete: completeRecipient, run: runMsg},
 		"people":         {run: infallible(runPeople)},
 		"profile":        {complete: completeProfile, run: runProfile},
 		"private":        {run: runCreate},
 		"invite":         {run: runInvite},
-		"invite-code":    {run: fullScreenOnly(Screen.Newcomer)},
+		"invite-code":    {run: withArgs(Program.Newcomer)},
 		"report":         {run: runReport},
 		"whois":          {run: runWhois},
-		"status":         {run: fullScreenOnly(runStatus)},
+		"status":         {run: withArgs(runStatus)},
 		"presence":       {run: runPresence},
 		"pin":            {run: runPin},
 		"unpin":          {run: runUnpin},
@@ -63,11 +63,11 @@ func handlers() map[string]handler {
 		"rooms":          {run: infallible(func(p Program, line syntax.Parsed) { p.List(line.Room) })},
 		"topic":          {complete: completeTopic, run: runTopic},
 		"users":          {complete: completeJoinedRoom, run: runNames},
-		"notify":         {complete: completeNotifyLevel, run: fullScreenOnly(runNotify)},
-		"star":           {run: fullScreenOnly(Screen.Star)},
+		"notify":         {complete: completeNotifyLevel, run: withArgs(runNotify)},
+		"star":           {run: withArgs(Program.Star)},
 		"section":        {complete: completeSection, run: runSection},
-		"dnd":            {run: fullScreenOnly(Screen.Pause)},
-		"move":           {run: fullScreenOnly(runMove)},
+		"dnd":            {run: withArgs(Program.Pause)},
+		"move":           {run: withArgs(runMove)},
 		"ban":            {run: rejectInDirectMessages(runModeration("ban", ""))},
 		"unban":          {run: rejectInDirectMessages(runModeration("unban", comms.RoleBanned))},
 		"purge":          {run: runClean},
@@ -91,26 +91,26 @@ func handlers() map[string]handler {
 		"find":           {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, true) }},
 		"replies":        {run: runReplies},
 		"thread":         {run: runThread},
-		"also":           {run: fullScreenOnly(runAlso)},
-		"follow":         {run: fullScreenOnly(runFollow(true))},
-		"unfollow":       {run: fullScreenOnly(runFollow(false))},
-		"share":          {complete: completeRecipient, run: fullScreenOnly(runShare)},
-		"link":           {run: fullScreenOnly(runLink)},
-		"unread":         {run: fullScreenOnly(runUnread)},
+		"also":           {run: withArgs(runAlso)},
+		"follow":         {run: withArgs(runFollow(true))},
+		"unfollow":       {run: withArgs(runFollow(false))},
+		"share":          {complete: completeRecipient, run: withArgs(runShare)},
+		"link":           {run: withArgs(runLink)},
+		"unread":         {run: withArgs(runUnread)},
 		"mentions":       {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},
-		"threads":        {run: infallible(func(p Program, _ syntax.Parsed) { p.(Screen).Threads() })},
-		"later":          {run: fullScreenOnly(runLater)},
-		"remind":         {run: fullScreenOnly(runRemind)},
+		"threads":        {run: infallible(func(p Program, _ syntax.Parsed) { p.Threads() })},
+		"later":          {run: withArgs(runLater)},
+		"remind":         {run: withArgs(runRemind)},
 		"goto":           {run: func(p Program, line syntax.Parsed) bool { return p.GoTo(line.Args) }},
-		"bare":           {run: fullScreenOnly(runBare)},
-		"connect":        {run: fullScreenOnly(Screen.Connect)},
-		"register":       {run: fullScreenOnly(runClaim)},
-		"unregister":     {run: fullScreenOnly(func(s Screen, _ string) bool { s.Unclaim(); return true })},
-		"delete-account": {run: fullScreenOnly(Screen.ForgetMe)},
-		"device":         {run: fullScreenOnly(Screen.Device)},
-		"webhook":        {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.(Screen).Hook(cmp.Or(line.Room, p.State().Active)) }},
+		"bare":           {run: withArgs(runBare)},
+		"connect":        {run: withArgs(Program.Connect)},
+		"register":       {run: withArgs(runClaim)},
+		"unregister":     {run: withArgs(func(s Program, _ string) bool { s.Unclaim(); return true })},
+		"delete-account": {run: withArgs(Program.ForgetMe)},
+		"device":         {run: withArgs(Program.Device)},
+		"webhook":        {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.Hook(cmp.Or(line.Room, p.State().Active)) }},
 		"bot":            {complete: completeBot, run: runBot},
-		"push":           {run: fullScreenOnly(Screen.Phone)},
+		"push":           {run: withArgs(Program.Phone)},
 		"set":            {run: func(p Program, line syntax.Parsed) bool { return p.Set(line.Args) }},
 		"where":          {complete: completeAnyRoom, run: infallible(runWhere)},
 		"whoami":         {run: infallible(runWhoAmI)},
@@ -127,9 +127,9 @@ func infallible(run func(p Program, line syntax.Parsed)) func(Program, syntax.Pa
 	}
 }
 
-// fullScreenOnly adapts a command that requires the full-screen client to handler.run.
-func fullScreenOnly(run func(s Screen, args string) bool) func(Program, syntax.Parsed) bool {
-	return func(p Program, line syntax.Parsed) bool { return run(p.(Screen), line.Args) }
+// withArgs adapts a command that uses only its arguments to handler.run.
+func withArgs(run func(s Program, args string) bool) func(Program, syntax.Parsed) bool {
+	return func(p Program, line syntax.Parsed) bool { return run(p, line.Args) }
 }
 
 // runTopic implements /topic. It sets or removes the topic, or shows it if no text is given.
@@ -161,8 +161,8 @@ func runNames(p Program, line syntax.Parsed) bool {
 		p.Say("%s", why)
 		return false
 	}
-	if screen, isScreen := p.(Screen); isScreen && p.State().HasLists() {
-		screen.OpenList(state.ListUsers, room)
+	if p.State().HasLists() {
+		p.OpenList(state.ListUsers, room)
 		return true
 	}
 	where := "here"
@@ -228,7 +228,7 @@ func rejectInDirectMessages(run func(Program, syntax.Parsed) bool) func(Program,
 }
 
 // runClaim implements /register, which registers the user's current name.
-func runClaim(s Screen, name string) bool {
+func runClaim(s Program, name string) bool {
 	if name != "" && state.NormalizeUser(name) != s.State().User {
 		s.Say("/register applies to your current name, %s; use /connect to log in as %s", s.State().User, state.NormalizeUser(name))
 		return false
@@ -238,7 +238,7 @@ func runClaim(s Screen, name string) bool {
 }
 
 // runNotify implements /notify, which sets the active room's notification level.
-func runNotify(s Screen, level string) bool {
+func runNotify(s Program, level string) bool {
 	switch level {
 	case state.NotifyAll, state.NotifyMentions, state.NotifyNone:
 	default:
@@ -261,7 +261,7 @@ func runHelp(p Program, line syntax.Parsed) {
 }
 
 // runDiscard implements /discard, which removes the active room's failed messages, or else the lines that were not sent.
-func runDiscard(s Screen, _ string) bool {
+func runDiscard(s Program, _ string) bool {
 	var failed []state.Line
 	s.Change(func(st state.State) state.State {
 		st, failed = st.Discard(st.Active)
@@ -279,7 +279,7 @@ func runDiscard(s Screen, _ string) bool {
 }
 
 // runBare implements /bare, which shows only the messages, for selecting text.
-func runBare(s Screen, _ string) bool {
+func runBare(s Program, _ string) bool {
 	s.Change(func(st state.State) state.State { st.Overlay = state.OverlayBare; return st })
 	return true
 }
@@ -321,7 +321,7 @@ func runWhoAmI(p Program, _ syntax.Parsed) {
 }
 
 // runMove implements /move. It warns if unread rooms are sorted first, because positions then have little effect.
-func runMove(s Screen, place string) bool {
+func runMove(s Program, place string) bool {
 	to, err := strconv.Atoi(place)
 	switch {
 	case err != nil || to < 1:
@@ -338,7 +338,7 @@ func runMove(s Screen, place string) bool {
 
 // runUnread implements /unread. It marks the active room as unread from the given message, or else the selected or
 // newest one.
-func runUnread(p Screen, args string) bool {
+func runUnread(p Program, args string) bool {
 	s := p.State()
 	seq, rest := syntax.CutNumber(args)
 	seq = cmp.Or(seq, s.Chosen, s.NewestInView(func(l state.Line) bool { return !l.Mine }).Seq)

@@ -47,7 +47,7 @@ func (r Resolver) resolveLater(line syntax.Parsed, sight pending.Sight) (intent 
 }
 
 // runLater implements /later. The buttons of a list name their message with a link, because it may be in another room.
-func runLater(s Screen, args string) bool {
+func runLater(s Program, args string) bool {
 	st := s.State()
 	first, when, _ := strings.Cut(args, " ")
 	room, seq, isLink := linktext.ParsePermalink(first)
@@ -127,7 +127,7 @@ func (r Resolver) resolveRemind(line syntax.Parsed, sight pending.Sight) pending
 }
 
 // runRemind implements /remind.
-func runRemind(s Screen, args string) bool {
+func runRemind(s Program, args string) bool {
 	if !isNote(args) {
 		return runLater(s, args)
 	}

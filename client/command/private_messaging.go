@@ -67,11 +67,7 @@ func runMsgRoom(p Program, line syntax.Parsed) bool {
 		return false
 	}
 	if r := p.State().Room(line.Room); r == nil || r.Place == 0 {
-		why := p.State().NotIn(line.Room)
-		if _, keepsLine := p.(Screen); keepsLine {
-			why += ": /join it first"
-		}
-		p.Say("%s", why)
+		p.Say("%s: /join it first", p.State().NotIn(line.Room))
 		return false
 	}
 	return p.Post(newMessage(line.Room, line.Text))
@@ -126,7 +122,7 @@ func runInvite(p Program, line syntax.Parsed) bool {
 // invite invites a user to a private room. The active room needs no confirmation, because it gets a record.
 func invite(p Program, user, room string) {
 	st := p.State()
-	isAnnounced := st.LineMode && room == st.Active && st.Current().Bots.Asked > 0 // see chat.FindBots
+	isAnnounced := st.LineMode && room == st.Active && st.Current().Bots.Asked > 0 // see findBots in client/chat
 	opts := QueryOptions{Timeout: RequestTimeout}
 	if room == st.Active && len(st.Pending.ActionsIn(room)) > 0 {
 		opts.Follows = comms.FactRole + user

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
@@ -39,6 +40,10 @@ func (p *recordingProgram) SetFact(_ string, fact comms.Fact, _ string, then ...
 }
 
 func (p *recordingProgram) State() state.State { return p.st }
+
+func (p *recordingProgram) Now() time.Time { return time.Time{} }
+
+func (p *recordingProgram) ClockLayout() string { return "15:04" }
 
 func (p *recordingProgram) Has(syntax.Need, string) bool { return true }
 
@@ -151,7 +156,7 @@ func TestNamesInCommandsIgnoreCase(t *testing.T) {
 		"/join #Board":          " opens " + board,
 		"/msg Bob":              " opens ada+bob",
 		"/msg @Bob":             " opens ada+bob",
-		"/msg #Rust hello":      " says you are not in #rust",
+		"/msg #Rust hello":      " says you are not in #rust: /join it first",
 		"/invite Bob, Mia":      " invites bob invites mia",
 		"/msg Mr.Bob are you?":  " says usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT",
 		"/msg ADA to myself ;)": ` starts [ada] with "to myself ;)"`,

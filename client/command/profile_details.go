@@ -92,7 +92,7 @@ func (r Resolver) resolveStatus(args string) pending.Intent {
 }
 
 // runStatus implements /status, which shows, sets or clears the user's status.
-func runStatus(s Screen, args string) bool {
+func runStatus(s Program, args string) bool {
 	now := s.Now()
 	switch current := profiletext.CurrentStatus(s.State().Personal.Value(profiletext.StatusKey), now); {
 	case strings.EqualFold(args, "off"):
@@ -126,10 +126,7 @@ func shareLocalTime(p Program, shares bool) bool {
 	if !shares {
 		return setProfileDetail(p, comms.Fact{Key: profiletext.ZoneKey}, "your local time is hidden")
 	}
-	zone := p.State().Personal.TimeZone()
-	if screen, ok := p.(Screen); ok {
-		zone = screen.ZoneName()
-	}
+	zone := p.ZoneName()
 	if zone == "" {
 		p.Say("%v", timetext.ErrNoZone)
 		return false

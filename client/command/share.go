@@ -118,7 +118,7 @@ func FetchWebURL(ctx context.Context, s *client.Session) string {
 }
 
 // runShare implements /share, which posts a comment and a link. The active room stays open.
-func runShare(s Screen, args string) bool {
+func runShare(s Program, args string) bool {
 	st := s.State()
 	seq, text := syntax.CutNumber(args)
 	place, comment := cutPlace(text)

@@ -20,9 +20,6 @@ func runReplies(p Program, line syntax.Parsed) bool {
 	return p.Search(fmt.Sprintf("replies:%d", seq), false)
 }
 
-// threadPrinter is a Program without a screen, which prints a thread instead of opening it.
-type threadPrinter interface{ PrintThread(seq uint64) }
-
 // runThread opens the thread of the given message, or else of the selected one, or else of the newest reply.
 // With a text after the number, it replies in the thread instead.
 func runThread(p Program, line syntax.Parsed) bool {
@@ -35,19 +32,11 @@ func runThread(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /thread #NUMBER, or select a message first")
 		return false
 	}
-	if printer, ok := p.(threadPrinter); ok {
-		printer.PrintThread(seq)
-		return true
-	}
-	screen, isScreen := p.(Screen)
-	if !isScreen {
-		return runReplies(p, line)
-	}
 	if seq > r.Last {
 		p.Say("the newest message in %s is #%d", p.State().Label(r.Name), r.Last)
 		return false
 	}
-	screen.EnterThread(seq)
+	p.EnterThread(seq)
 	return true
 }
 
@@ -63,7 +52,7 @@ func replyInThread(p Program, seq uint64, text string) bool {
 }
 
 // runAlso posts a reply in the open thread that the room displays too.
-func runAlso(s Screen, text string) bool {
+func runAlso(s Program, text string) bool {
 	if s.State().Current().Thread.Root == 0 || comms.IsBlank(text) {
 		s.Say("usage: /also TEXT, in an open thread")
 		return false
@@ -74,8 +63,8 @@ func runAlso(s Screen, text string) bool {
 
 // runFollow returns the handler of /follow or /unfollow, for the thread of the given message, or else of the selected
 // one, or else the open thread.
-func runFollow(follows bool) func(Screen, string) bool {
-	return func(s Screen, args string) bool {
+func runFollow(follows bool) func(Program, string) bool {
+	return func(s Program, args string) bool {
 		r := s.State().Current()
 		seq, ok := messageNumber(args, cmp.Or(s.State().Chosen, r.Thread.Root))
 		_, isLoaded := r.MessageOf(seq)
@@ -112,7 +101,7 @@ func postTyped(p Program, message client.Pending) bool {
 }
 
 // runLink shows the permalink of the given message, or else of the selected one, or else of the open thread.
-func runLink(s Screen, args string) bool {
+func runLink(s Program, args string) bool {
 	r := s.State().Current()
 	seq, ok := messageNumber(args, cmp.Or(s.State().Chosen, r.Thread.Root))
 	if !ok || seq == 0 || seq > r.Last {

@@ -1,11 +1,15 @@
 package plain
 
 import (
+	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"strings"
+	"testing"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/comms"
 )
 
@@ -27,3 +31,52 @@ func foreign() []client.Event {
 }
 
 const board = "board~k3f9q2x7"
+
+// startClient runs a client until it waits for input in its initial room. The test then takes the place of Run's loop.
+// The output starts after that.
+func startClient(t *testing.T, f *chattest.Server, opts Options) (*lineClient, *strings.Builder) {
+	ctx, s := t.Context(), opts.Session
+	if s == nil {
+		ctx, s = f.Session(t)
+	}
+	out := &strings.Builder{}
+	opts.Session, opts.Out = s, out
+	p := newLineClient(ctx, opts)
+	p.start()
+	p.settle()
+	out.Reset()
+	return p, out
+}
+
+// settle applies events and results until the last line has finished.
+func (p *lineClient) settle() {
+	for p.update(); p.isBusy(); p.update() {
+		select {
+		case e := <-p.Session.Events():
+			p.apply(e)
+		case result := <-p.effects.Results:
+			result()
+		}
+	}
+}
+
+// receive applies events that the cluster has not sent.
+func (p *lineClient) receive(events ...client.Event) {
+	for _, e := range events {
+		p.apply(e)
+		p.update()
+	}
+}
+
+// accountSession returns a session of ada, who has an account.
+func accountSession(t *testing.T, f *chattest.Server) *client.Session {
+	f.GiveNames("fake", map[string]string{})
+	_, key, _ := ed25519.GenerateKey(nil)
+	opts := client.Options{Routers: []string{f.Addr()}, User: "ada", Dial: f.Dial, Key: key, Claim: true}
+	s, err := client.Connect(t.Context(), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.Close() })
+	return s
+}

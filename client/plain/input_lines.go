@@ -2,10 +2,10 @@ package plain
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
@@ -18,175 +18,163 @@ import (
 	"positivity-exchange/comms/linktext"
 )
 
-// Line mode reads no input while a place is opening or a lookup is in progress, so its destination is the active room,
-// or else has failed.
+// The controller accepts a line at any time, but the output must follow the order of the input. This file passes on one
+// line at a time, and decides when that line has finished.
 
-const stillSending = "not run, because your last message is still being sent: "
+// lineInput is the progress of the input.
+type lineInput struct {
+	number  int      // of the last line that was read
+	skipped int      // number of the last discarded line, whose remaining parts are discarded too
+	held    []string // the lines that are entered before any more are read
 
-// handleLine posts an input line or runs its command.
+	task      *chat.Task       // the requests of the last line, or of the start
+	timeout   <-chan time.Time // ends an interactive user's wait for that task; nil in a script
+	isOverdue bool             // the timeout has passed
+	hasBegun  bool             // the start has finished
+
+	firstChange uint64 // see noteChange
+}
+
+// start opens the initial room.
+func (p *lineClient) start() {
+	p.run(func() { p.chat.Adopt(p.Session) })
+	if p.Script {
+		p.startScript()
+	}
+	// The controller would replace a public room with any of an external user's rooms.
+	if p.RoomIsExplicit && !p.st.MayOpen(p.Room) {
+		p.input.held = append(p.input.held, "/join "+p.Room)
+	}
+	if p.Seq > 0 {
+		p.input.held = append(p.input.held, "/goto "+linktext.Permalink("", p.Room, p.Seq))
+	}
+	p.effects.After(positionsDelay, func() { p.missed.hasPositions = true })
+}
+
+// run calls start, and makes the next line wait for the requests that it causes.
+func (p *lineClient) run(start func()) {
+	p.input.task, p.input.isOverdue = &chat.Task{}, false
+	if !p.Script {
+		p.input.timeout = time.After(max(chat.RequestTimeout, p.MinTimeout))
+	}
+	p.effects.Track(p.input.task, start)
+}
+
+// isBusy reports whether the next line must wait. An interactive user waits only briefly, and not during an outage: the
+// controller then keeps the lines until their room is open.
+func (p *lineClient) isBusy() bool {
+	if p.input.isOverdue || p.announced.isOutage {
+		return false
+	}
+	r := p.st.Current()
+	if !p.input.task.IsDone() || p.search.isDue || r.Joining {
+		return true
+	}
+	if p.Script {
+		return p.chat.HasChanges() || !p.followUps.IsDone()
+	}
+	isStarting := !p.input.hasBegun && p.chat.IsCatchingUp()
+	lacksHistory := r.In() && !r.HasLoaded
+	return isStarting || lacksHistory || p.st.Pending.Destination().IsOpening()
+}
+
+// hasWaitingLines reports whether the controller has lines that will run without the user's answer.
+func (p *lineClient) hasWaitingLines() bool {
+	return slices.ContainsFunc(p.st.Pending.Destinations(), func(d *pending.Destination) bool {
+		_, isAsking := d.Question()
+		return len(d.Lines) > 0 && !isAsking
+	})
+}
+
+// handleLine prepares an input line, which may be a part of a long one, for enterHeld.
 func (p *lineClient) handleLine(line textio.InputLine) {
-	p.linesRead = line.Number
+	p.chat.RecordInput()
+	p.input.number = line.Number
 	isCommand := strings.HasPrefix(line.Text, "/") && !strings.HasPrefix(line.Text, "//")
 	switch {
 	case comms.IsBlank(line.Text):
 	case line.Part == 0 && line.More && isCommand:
 		// The rest of the command would be posted to the active room, for which it may not be meant.
-		p.skippedLine, p.failed = line.Number, true
-		p.Say("line %d of the input was not sent: the command exceeds the message size limit", line.Number)
-		p.reject(line.Text)
-	case line.Number == p.skippedLine:
-	case line.Part > 0 && strings.HasPrefix(line.Text, "/"):
-		p.enter("/" + line.Text) // this part continues a long message; doubling its leading slash keeps it from being a command
+		p.input.skipped, p.failed = line.Number, true
+		p.say("line %d of the input was not sent: the command exceeds the message size limit", line.Number)
+		p.script.running = line.Text
+		p.chat.Input().Withhold("the command is too long")
+	case line.Number == p.input.skipped:
+	case line.Part > 0 && strings.HasPrefix(line.Text, "/"): // Doubling the slash keeps the part from being a command.
+		p.input.held = []string{"/" + line.Text}
 	default:
-		p.enter(line.Text)
+		p.input.held = []string{line.Text}
 	}
 }
 
-// enter runs a line, unless it must wait behind a question or has no destination.
+// enterHeld enters the first held line unless it must wait, and reports whether it did.
+func (p *lineClient) enterHeld() bool {
+	if len(p.input.held) == 0 || p.ended || p.isBusy() {
+		return false
+	}
+	line := p.input.held[0]
+	if p.Script && !p.prepareScriptLine(line) {
+		return false
+	}
+	p.input.held = p.input.held[1:]
+	if p.Script {
+		p.run(func() { p.enterScriptLine(line) })
+	} else {
+		p.run(func() { p.enter(line) })
+	}
+	return true
+}
+
+// enter passes an interactive user's line or answer to the controller.
 func (p *lineClient) enter(line string) {
-	number, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "/"))
-	isAnswer := err == nil && strings.HasPrefix(line, "/") && p.question.Options != nil
-	parsed, _ := syntax.Parse(line)
-	mayWait := p.Script || (!parsed.ChangesMessage() && !p.st.MustQueue(p.st.Active)) // No key is echoed meanwhile.
-	p.running = line
-	switch {
-	case parsed.MayMeanLastMessage() && p.st.Current().HasPending() && mayWait:
-		p.queueChange(p.st.Active, nil, func(err error) {
-			if err != nil {
-				p.Say("%s", stillSending+line)
-			} else {
-				p.enter(line)
-			}
-		})
-	case p.Script && parsed.Command == "vote" && strings.HasPrefix(parsed.Args, "#"): // The poll may not be loaded.
-		p.pursue(p.resolver().Resolve(line, pending.Sight{}))
-	case p.Script && parsed.Command == "leave": // A script cannot confirm the loss of a membership.
-		p.run(command.AsClose(parsed))
-	case p.Script:
-		p.run(line)
-	case isAnswer && (number < 1 || number > len(p.question.Options)):
-		p.Say("answer with /1 to /%d", len(p.question.Options))
-	case isAnswer:
-		p.answer(p.question.Options[number-1])
-	case p.question.Options != nil && (leadsElsewhere(line) || line == "/quit"):
-		p.held = append(p.held, line)
-		p.answer(pending.Option{})
-	case p.question.Options != nil && command.NeedsDestination(line):
-		p.held = append(p.held, line)
-		p.Say("that line waits for your answer: /1 to /%d", len(p.question.Options))
-	case p.hasNoDestination && command.NeedsDestination(line) && !leadsElsewhere(line):
-		p.Say("not sent: %s; %s", line, p.chooseRoomHint())
-	default:
-		p.lastTarget = 0
-		intent := p.resolver().Resolve(line, p.sight())
-		p.written = &pending.Written{}
-		intent.Written = p.written
-		p.pursue(intent)
-		p.firstChange = 0
-	}
-}
-
-// pursue runs a resolved line, after its lookup or its question.
-func (p *lineClient) pursue(intent pending.Intent) {
-	p.lastTarget = cmp.Or(intent.Seq, p.lastTarget)
-	if intent.CanPark || !intent.Waits() {
-		intent.NoteEdit()
-	}
-	giveUp := func(reason string) {
-		p.Say("%s", reason)
-		if intent.Opens != "" {
-			p.loseDestination()
-		}
-	}
-	switch {
-	case intent.IsRefused:
-		giveUp(intent.Does)
-	case intent.Revises != pending.Revision{}:
-		p.revise(intent.Revises)
-	case intent.CanPark:
-		p.park(intent)
-	case intent.Lookup.IsWait():
-		giveUp(stillSending + intent.Typed)
-	case intent.Lookup.IsNeeded():
-		st := p.resolver().State
-		p.running = intent.Typed
-		p.request(func(ctx context.Context) func() {
-			apply, err := command.LookUp(ctx, p.Session, st, intent.Lookup)
-			return func() {
-				if err != nil {
-					giveUp(chat.ErrorText(err))
-					return
-				}
-				p.st = apply(p.st)
-				p.pursue(p.resolver().Continue(intent, pending.Option{Line: intent.Line}))
-			}
-		})
+	input, d := p.chat.Input(), p.st.Pending.Destination()
+	question, isAsking := d.Question()
+	digits, hasSlash := strings.CutPrefix(strings.TrimRight(line, " "), "/")
+	if number, err := strconv.Atoi(digits); err == nil && hasSlash && isAsking {
+		p.answer(number, len(question.Options))
 		return
-	case intent.Options != nil:
-		p.question = intent
-		p.Say("%s", intent.Does)
-		for i, option := range intent.Options {
-			p.Say("/%d %s", i+1, option.Label)
-		}
-	default:
-		p.run(intent.Line)
 	}
+	if isAsking && command.NeedsDestination(line) {
+		p.say("that line waits for your answer: /1 to /%d", len(question.Options))
+	}
+	intent, earlier := input.Resolve(line, p.sight()), p.st.Pending.Actions()
+	p.input.firstChange, p.st.Notice = 0, ""
+	input.Enter(intent, lineViews{p})
 	p.st.Lookups = nil // The next line must find new accounts.
+	p.printWait(intent, earlier)
 }
 
-// answer ends the open question. The lines that have waited behind it run next.
-func (p *lineClient) answer(chosen pending.Option) {
-	question := p.question
-	p.question = pending.Intent{}
+// answer chooses one of the options of the open question, counted from 1.
+func (p *lineClient) answer(number, options int) {
+	if number < 1 || number > options {
+		p.say("answer with /1 to /%d", options)
+		return
+	}
+	p.announced.question = ""
+	p.chat.Input().Pick(number)
+	p.chat.Input().Answer()
+}
+
+// printWait prints why a line has no visible result yet. earlier has the actions from before the line.
+func (p *lineClient) printWait(intent pending.Intent, earlier []*pending.Action) {
 	switch {
-	case chosen.Line == "" && question.Opens != "":
-		p.Say("cancelled; not sent: %s", question.Typed)
-		p.loseDestination()
-	case chosen.Line == "":
-		p.Say("cancelled; not sent: %s", question.Typed)
-	case question.Opens == "" && leadsElsewhere(chosen.Line): // The waiting lines were written for this room.
-		p.held = append(p.held, chosen.Line)
-	default:
-		p.pursue(p.resolver().Continue(question, chosen))
+	case intent.Revises.Text != "" && p.st.Current().IsSending(intent.Revises.ID):
+		p.say("the waiting message is changed")
+	case intent.Lookup.Kind == pending.AwaitChangeable:
+		p.say(state.IsOnItsWay)
+	}
+	for _, a := range p.st.Pending.Actions() {
+		if !slices.Contains(earlier, a) && !p.st.IsReachable(a.Room) {
+			p.say("%s waits for the connection", a.Input.Line)
+		}
 	}
 }
 
 // endInput handles the end of the input.
 func (p *lineClient) endInput(err error) {
 	p.ended, p.endErr = true, err
-	if p.question.Options != nil {
+	if _, isAsking := p.st.Pending.Destination().Question(); isAsking {
 		p.failed = true
-		p.Say("not sent, because the question has no answer: %s", strings.Join(append([]string{p.question.Typed}, p.held...), " / "))
-		p.question, p.held = pending.Intent{}, nil
-	}
-}
-
-// enterHeld runs the lines that have waited behind a question, until one has to wait again.
-func (p *lineClient) enterHeld() {
-	for len(p.held) > 0 && !p.busy && p.question.Options == nil {
-		line := p.held[0]
-		p.held = p.held[1:]
-		p.enter(line)
-	}
-}
-
-func (p *lineClient) run(line string) {
-	p.running = line
-	if !command.Run(p, line) {
-		p.reject(line)
-	}
-}
-
-// reject follows a line that has not run. Whatever its spelling, a command may have been meant to open another room. A
-// script may post a line that starts with a slash by mistake, and has always continued after that.
-func (p *lineClient) reject(line string) {
-	parsed, err := syntax.Parse(line)
-	isCommand := err != nil || parsed.Command != ""
-	switch {
-	case isCommand && !p.Script, leadsElsewhere(line), p.Script && p.st.IsWithoutRoom():
-		p.loseDestination()
-	case p.Script && err == nil && isCommand && parsed.HasText():
-		p.failed = true // No user is present to see that the text was dropped.
 	}
 }
 
@@ -200,41 +188,10 @@ func leadsElsewhere(line string) bool {
 	return parsed.Opens() == syntax.Room
 }
 
-// loseDestination keeps further lines from the active room, because they are meant for a place that did not open.
-func (p *lineClient) loseDestination() {
-	if p.Script {
-		p.ended, p.failed = true, true
-		p.Say("the remaining input was not sent")
-		return
-	}
-	if p.question.Options != nil { // Its answer could open a room, which would then get the lines that follow.
-		p.Say("not sent: %s", p.question.Typed)
-		p.question = pending.Intent{}
-	}
-	p.hasNoDestination = true
-	p.Say("%s", p.chooseRoomHint())
-}
-
-func (p *lineClient) chooseRoomHint() string {
-	if !p.st.Current().In() && p.st.Server.External {
-		return "a room opens when a member of the team adds you; /join ROOM opens one of yours"
-	}
-	if !p.st.Current().In() {
-		return "/rooms finds other rooms, /join ROOM opens one"
-	}
-	return "nothing is sent until you choose a room; " + p.st.ReopenCommand(p.st.Active) + " opens " + p.st.Label(p.st.Active)
-}
-
-func (p *lineClient) resolver() command.Resolver {
-	st := p.State()
-	st.Profiles = cmp.Or(st.Profiles, &p.unprintedProfiles)
-	return command.Resolver{State: st, Zone: p.location(), Clock: "15:04"}
-}
-
 // sight treats the messages among the last pageSize lines of output as being on the screen.
-func (p *lineClient) sight() (sight pending.Sight) {
-	sight.Changed, sight.Previous = p.firstChange, p.written
-	for _, m := range p.printed {
+func (p *lineClient) sight() pending.Sight {
+	sight := pending.Sight{Changed: p.input.firstChange}
+	for _, m := range p.printed.messages {
 		if m.Room == p.st.Active {
 			sight.OnScreen = append(sight.OnScreen, m.Seq)
 		}
@@ -242,19 +199,14 @@ func (p *lineClient) sight() (sight pending.Sight) {
 	return sight
 }
 
-// noteChange records the first edit or deletion in the active room since the last line, unless that line has caused it.
-// A terminal passes on only complete lines, so the user may have been typing ever since.
+// noteChange records the first edit or deletion in the active room since the last line, unless this client has requested
+// it. A terminal passes on only complete lines, so the user may have been typing ever since.
 func (p *lineClient) noteChange(m client.Message, before state.State) {
 	fact, _ := m.Fields.Fact()
 	seqs, _ := fact.Messages()
 	isNew := m.Room == p.st.Active && m.Seq > before.Current().Last
-	isRequested := m.User == p.st.User && slices.Contains(seqs, p.lastTarget)
-	if len(seqs) > 0 && isNew && !isRequested {
-		p.firstChange = cmp.Or(p.firstChange, m.Seq)
+	hasCaused := func(a *pending.Action) bool { return m.User == p.st.User && slices.Contains(seqs, a.Seq) }
+	if len(seqs) > 0 && isNew && !slices.ContainsFunc(before.Pending.ActionsIn(m.Room), hasCaused) {
+		p.input.firstChange = cmp.Or(p.input.firstChange, m.Seq)
 	}
-}
-
-// notePrinted records the message that the last line of output has shown.
-func (p *lineClient) notePrinted(room string, seq uint64) {
-	p.printed[p.linesPrinted%len(p.printed)] = state.SentMessage{Room: room, Seq: seq}
 }

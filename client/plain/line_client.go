@@ -1,22 +1,35 @@
 package plain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"math"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/follow"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
-	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
-	"positivity-exchange/comms"
-	"positivity-exchange/comms/linktext"
 	"positivity-exchange/resources/contain"
+)
+
+const (
+	// pageSize is how many messages or rooms a command prints.
+	pageSize = 20
+
+	// idleCheckInterval is how often the controller checks whether the user has become idle, and for reminders.
+	idleCheckInterval = 15 * time.Second
+
+	// progressInterval is the time between the lines about a file transfer. It is long, because a screen reader speaks
+	// each of them.
+	progressInterval = 3 * time.Second
 )
 
 // ErrNotSent is returned by Run if some of its input was not stored.
@@ -38,29 +51,21 @@ type Options struct {
 	DisplayNames bool
 
 	MinTimeout time.Duration // lower bound for request timeouts; 0: use the defaults
+	Backlog    int           // how many earlier records are printed when a room is opened
 
-	Backlog            uint64         // how many earlier records are printed when a room is opened
-	Zone               *time.Location // used unless the account has a time zone; nil: the system's zone
-	AccessInstructions string         // the output of /invite in a public room; may be empty
-	RegisterHint       string         // how to register the user's name; empty: px user register
-
-	LocalFiles bool   // /upload and /save may access this machine's files; never set it for a remote user
-	SSH        string // host, or host:port, of the gateway through which a remote user transfers files
+	// LocalFiles means that the user is at this machine, whose files and time zone then apply. Never set it for a
+	// remote user.
+	LocalFiles              bool
+	Routers, Trust, Command string // for the command lines that a local user is told to run; see chat.Options
+	SSH, TZ                 string // a remote user's gateway and time zone; see chat.Options
 }
 
-// Run runs the line-mode client, for screen readers and pipes. It prints messages as they arrive, and sends input
-// lines to the most recently opened room. It returns when ctx ends, or after the end of input or /quit once every
-// message is acknowledged.
+// Run runs line mode. It prints messages as they arrive, and sends input lines to the most recently opened room. It
+// returns when ctx ends, or after the end of input or /quit once every message is acknowledged.
 func Run(ctx context.Context, opts Options) error {
 	ctx, cancel := context.WithCancel(ctx)
 	// A terminal read cannot be interrupted, so the reading goroutine may live until the process exits.
 	defer cancel()
-	p := &lineClient{
-		Options: opts, effects: chat.Effects{Ctx: ctx, Results: make(chan func()), MinTimeout: opts.MinTimeout},
-		st:         state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now(), HowIn: opts.AccessInstructions}},
-		systemZone: chat.NewSystemZone(),
-		unopened:   map[string]bool{},
-	}
 	lines := make(chan textio.InputLine)
 	var readErr error // set once lines is closed
 	go func() {
@@ -68,40 +73,15 @@ func Run(ctx context.Context, opts Options) error {
 		defer contain.Guard(ctx)
 		readErr = textio.ReadLines(ctx, opts.In, lines)
 	}()
-	p.initQueue()
+	p := newLineClient(ctx, opts)
+	p.start()
 	defer p.handOver()
-	p.st.LineMode = true
-	if opts.DisplayNames {
-		p.st.Profiles = &people.Cache{}
-	}
-	p.st.Server = opts.Session.Server()
-	p.remindOfSignOn("")
-	switch {
-	case p.st.MayOpen(opts.Room):
-		p.join(opts.Room)
-	case opts.RoomIsExplicit:
-		p.openPrivateNamesake(opts.Room, errors.New(state.NoPublicRooms))
-	}
-	p.joinPersonalRoom()
-	lastInputAt, idleCheck := time.Now(), time.NewTicker(idleCheckInterval)
-	defer idleCheck.Stop()
 	defer p.printEdits(func(client.Message) bool { return true })
-	for ; !p.ended || p.hasWork(); p.step() {
-		if p.st.Personal.Known {
-			chat.ReportIdle(&p.follower, time.Since(lastInputAt), &p.effects, p.Session)
-		}
-		if !p.Script {
-			p.problems.Update(time.Now(), &p.effects, p.Session, func(notice string) { p.Say("%s", notice) })
-			chat.FindBots(&p.st, &p.effects, p.Session, func(room, notice string) { p.Say("%s: %s", p.st.Label(room), notice) })
-			p.announceExternals()
-		}
-		if p.Seq > 0 && !p.busy {
-			p.GoTo(linktext.Permalink("", p.Room, p.Seq))
-			p.Seq = 0
-		}
-		p.enterHeld()
-		var input <-chan textio.InputLine // nil (never ready) while input must wait for a response
-		if !p.busy && !p.ended {
+	idleCheck := time.NewTicker(idleCheckInterval)
+	defer idleCheck.Stop()
+	for p.update(); !p.ended || p.hasWork(); p.update() {
+		var input <-chan textio.InputLine // nil (never ready) while input must wait
+		if !p.ended && !p.isBusy() && len(p.input.held) == 0 {
 			input = lines
 		}
 		select {
@@ -111,16 +91,17 @@ func Run(ctx context.Context, opts Options) error {
 			if !ok {
 				return client.ErrClosed
 			}
+			p.st.Now = time.Now()
 			p.apply(e)
 		case <-idleCheck.C:
-			p.checkMissed()
+		case <-p.input.timeout:
+			p.input.timeout, p.input.isOverdue = nil, true
 		case <-p.outage.Due:
 			p.printOutage()
 		case result := <-p.effects.Results:
 			result()
 		case line, ok := <-input:
 			if ok {
-				lastInputAt = time.Now()
 				p.handleLine(line)
 			} else {
 				p.endInput(readErr)
@@ -133,61 +114,119 @@ func Run(ctx context.Context, opts Options) error {
 	return p.endErr
 }
 
-// idleCheckInterval is how often the client checks whether the user has become idle, and for missed messages.
-const idleCheckInterval = 15 * time.Second
-
 // lineClient is the running line-mode client. Only the goroutine that called Run may access its fields.
 type lineClient struct {
 	Options
-	effects      chat.Effects // runs joins and requests
-	st           state.State  // input goes to st.Active, which is empty until the first room is joined
-	outage       textio.Outage
-	deferredPost *client.Pending  // record to post once its room is joined; may be nil
-	search       pagedSearch      // the search that /search without arguments continues
-	unopened     map[string]bool  // the rooms that were joined at login without their backlog
-	heldEdits    []client.Message // see holdEdit
-	askedGroups  state.Names      // the groups whose members label has requested
-	missed       missedMessages
-	systemZone   chat.SystemZone
-	queue        *chat.Queue
-	ids          *comms.IDSource
-	follower     follow.Follower
-	problems     chat.ProblemChecks
-	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
-	zoneFailed   bool // the last request for that zone has failed
+	chat      *chat.Controller
+	st        state.State
+	effects   chat.Effects
+	followUps chat.Task // the requests that the user's stored messages have caused, such as invitations
 
-	question          pending.Intent              // the line that waits for an answer, if it has options
-	held              []string                    // the lines that wait behind it
-	hasNoDestination  bool                        // the user has asked for a place that did not open, or has lost the active room
-	hasNamesakes      bool                        // the user has asked for a name that several rooms have, so no room opens by itself
-	printed           [pageSize]state.SentMessage // the last lines of output, as a ring; see sight
-	linesPrinted      int
-	lastTarget        uint64           // the message that the last line has named
-	written           *pending.Written // of the last line; nil in a script
-	firstChange       uint64           // see noteChange
-	unprintedProfiles people.Cache     // the display names that commands accept if the output has none
+	input     lineInput
+	script    scriptState
+	printed   printedLines
+	announced announcements
+	rooms     map[string]*followedRoom
+	missed    missedMessages
+	search    pagedSearch
+	outage    textio.Outage
+	heldEdits []client.Message // see holdEdit
 
-	linesRead       int    // number of the last input line
-	skippedLine     int    // number of the last discarded line, whose remaining parts are discarded too
-	busy            bool   // a join or request is pending; no input is read until it completes
-	requests        int    // pending requests; one command may start several
-	running         string // the last line that has begun to run
-	leaving         string // the room that the user leaves once it is settled; busy stays set until then
-	opening         string // the requested room whose join is pending
-	entering        string // the joined room whose Joined event is pending; busy stays set until then
-	lateInitialRoom string // the initial room, if its join is so slow that the client stopped waiting and accepts input
-	failed          bool   // a message was not stored
-	ended           bool   // no more input is read
-	endErr          error  // why input ended early; nil if it did not
+	askedGroups       state.Names  // the groups whose members label has requested
+	unprintedProfiles people.Cache // for announceExternals, if the output has no display names
 
-	externalNotice  string // the active room and its State.ExternalNotice, as last checked
-	isOutagePrinted bool   // an interactive user was told of the current outage
-	pushFailure     string // why push notifications fail, as last printed; "" if they do not
+	failed bool  // some input was not stored
+	ended  bool  // no more input is read
+	endErr error // why input ended early; nil if it did not
+}
+
+// newLineClient returns a client whose controller has no session yet.
+func newLineClient(ctx context.Context, opts Options) *lineClient {
+	p := &lineClient{Options: opts, rooms: map[string]*followedRoom{}}
+	p.announced.rejected, p.missed.reported = map[string]bool{}, map[missedID]bool{}
+	p.effects = chat.Effects{Ctx: ctx, Results: make(chan func()), MinTimeout: opts.MinTimeout}
+	if opts.Script { // Its next line may depend on the result.
+		p.effects.MinTimeout = math.MaxInt64
+	}
+	options := &chat.Options{
+		Room: opts.Room, RoomIsResumed: !opts.RoomIsExplicit && opts.Seq == 0, Config: profile.Defaults(),
+		Routers: []string{opts.Routers}, Trust: opts.Trust, Command: opts.Command,
+		Remote: !opts.LocalFiles, TZ: opts.TZ, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+
+		ProgressInterval: progressInterval,
+		RegisterWith:     "px user register " + opts.Session.User(),
+		ShowReminder:     p.printReminder,
+		WrapCommands:     func(base command.Program) command.Program { return lineCommands{base, p} },
+		Limits: chat.Limits{
+			KeepsUnread:    true,
+			NoDraft:        true,
+			UsernamesOnly:  !opts.DisplayNames,
+			NamedRoomsOnly: opts.Script,
+			NoHistory:      opts.Script,
+			Unattended:     opts.Script,
+		},
+	}
+	if options.Remote {
+		options.SSH, options.RegisterWith = cmp.Or(opts.SSH, "HOST"), "an SSH key"
+	}
+	p.chat = chat.New(&p.st, &p.effects, options)
+	p.st.LineMode = true
+	p.chat.SetFocus(false)
+	p.chat.SetView(chat.View{Height: pageSize / 2}) // A search fetches two screens.
+	return p
+}
+
+// update lets the controller continue, prints what has changed, and enters the lines that have waited.
+func (p *lineClient) update() {
+	for {
+		p.st.Now = time.Now()
+		if !p.Script { // A script needs none of the work for a screen or an account.
+			p.chat.Maintain()
+		}
+		p.input.hasBegun = p.input.hasBegun || !p.isBusy()
+		p.printChanges()
+		if !p.enterHeld() {
+			return
+		}
+	}
+}
+
+func (p *lineClient) printChanges() {
+	p.printNotices()
+	p.printUnsent()
+	p.printMatches()
+	if p.Script {
+		p.checkScriptLine()
+	}
+	p.printDestination()
+	if !p.Script {
+		p.announceExternals()
+		p.printMissed()
+	}
+}
+
+// hasWork reports whether exiting would lose something that the user has entered.
+func (p *lineClient) hasWork() bool {
+	return p.st.HasPending() || p.chat.HasChanges() || !p.followUps.IsDone() || p.isBusy() || p.hasWaitingLines()
+}
+
+// printedLines has the messages of the last lines of output, as a ring.
+type printedLines struct {
+	messages [pageSize]state.SentMessage
+	count    int
 }
 
 // print writes one line.
 func (p *lineClient) print(format string, args ...any) {
-	p.linesPrinted++
+	p.printed.count++
 	p.notePrinted("", 0)
 	fmt.Fprintln(p.Out, textio.OneLine(fmt.Sprintf(format, args...)))
 }
+
+// notePrinted records the message that the last line of output has shown.
+func (p *lineClient) notePrinted(room string, seq uint64) {
+	p.printed.messages[p.printed.count%pageSize] = state.SentMessage{Room: room, Seq: seq}
+}
+
+// say prints a notice, which a leading star distinguishes from messages.
+func (p *lineClient) say(format string, args ...any) { p.print("* "+format, args...) }

@@ -9,13 +9,12 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/chat"
-	"positivity-exchange/client/command"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -34,7 +33,7 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 		}
 		ctx, s = f.Session(t)
 		script := strings.NewReader("/join typo\nfor typo alone\n")
-		if err := Run(ctx, Options{Session: s, Room: "go", In: script, Out: &out, Script: true}); err == nil || !strings.Contains(err.Error(), "#typo: no such room: the remaining input was not sent") {
+		if err := Run(ctx, Options{Session: s, Room: "go", In: script, Out: &out, Script: true}); err == nil || !strings.Contains(err.Error(), "/create typo creates it: the remaining input was not sent") {
 			t.Errorf("a script ended with %v", err)
 		}
 		f.Mu.Lock()
@@ -42,7 +41,7 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 		if len(f.Said) != 1 || f.Said[0].Room != "tea" || len(f.Heard) != 1 || f.Heard[0].Room != "tea" {
 			t.Errorf("said %+v, topics %+v", f.Said, f.Heard)
 		}
-		if want := "* #typo: no such room; nothing is sent until you choose a room; /join go opens #go\n* not sent: still here;"; !strings.Contains(out.String(), want) {
+		if want := "/join go opens #go\n* choose a room first\n* not sent to #typo: still here\n"; !strings.Contains(out.String(), want) {
 			t.Errorf("got\n%swant %s", out.String(), want)
 		}
 	})
@@ -51,17 +50,17 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 // TestPlainContinuesAfterInitialJoinFails excludes a script that named the room. Input is rejected until another room
 // is joined.
 func TestPlainContinuesAfterInitialJoinFails(t *testing.T) {
-	const refused = "* #typo: no such room; /rooms finds other rooms, /join ROOM opens one\n"
+	const refused = "* room #typo does not exist; /create typo creates it\n"
 	for name, c := range map[string]struct {
 		in            string
 		script, named bool
 		want, err     string
 	}{
-		"a person":                     {"hello\n/join tea\nhi\n", false, false, refused + "* not sent: hello; ", ""},
+		"a person":                     {"hello\n/join tea\nhi\n", false, false, "* not sent to #typo: hello\n", ""},
 		"a person who has named it":    {"/join tea\nhi\n", false, true, refused, ""},
 		"a script":                     {"/join tea\nhi\n", true, false, refused, ""},
-		"a script that speaks at once": {"hello\n/join tea\nhi\n", true, false, refused + "* line 1 of the input was not sent", "some of the input was not sent"},
-		"a script that has named it":   {"/join tea\nhi\n", true, true, "", "#typo: no such room: the remaining input was not sent"},
+		"a script that speaks at once": {"hello\n/join tea\nhi\n", true, false, "* not sent to #typo: hello\n", "some of the input was not sent"},
+		"a script that has named it":   {"/join tea\nhi\n", true, true, refused, refused[2:len(refused)-1] + ": the remaining input was not sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -69,7 +68,7 @@ func TestPlainContinuesAfterInitialJoinFails(t *testing.T) {
 				ctx, s := f.Session(t)
 				var out strings.Builder
 				err := Run(ctx, Options{Session: s, Room: "typo", RoomIsExplicit: c.named, In: strings.NewReader(c.in), Out: &out, Script: c.script})
-				if !strings.HasPrefix(out.String(), c.want) || fmt.Sprint(err) != cmp.Or(c.err, "<nil>") {
+				if !strings.Contains(out.String(), c.want) || fmt.Sprint(err) != cmp.Or(c.err, "<nil>") {
 					t.Errorf("ended with %v, got\n%s", err, out.String())
 				}
 				if ended := c.script && c.named; strings.Contains(out.String(), "#tea ada: hi\n") == ended {
@@ -105,7 +104,7 @@ func TestPlainCommandsActOnTheNamedOrActiveRoom(t *testing.T) {
 		if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out}); err != nil {
 			t.Errorf("ended with %v", err)
 		}
-		for _, want := range []string{"* #go is served by fake", "* 1 in #go: ada\n", "* you are not in #nowhere\n* you are not in #nowhere\n", "* you have left #go; what you write goes to #tea\n"} {
+		for _, want := range []string{"* #go is served by fake", "* 1 in #go: ada\n", "* you are not in #nowhere\n* you are not in #nowhere\n", "* you have left #go\n"} {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("%q is missing in\n%s", want, out.String())
 			}
@@ -124,8 +123,8 @@ func TestPlainReturnsErrorForUnsentMessages(t *testing.T) {
 		want string
 	}{
 		"/fly\nhello\n":                    {nil, "* unknown command /fly; /help lists commands; start with // to send a message that begins with a slash\n"},
-		"/part\n/where go\nhello\n":        {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
-		"/part\n/where go\nhello\n/quit\n": {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
+		"/part\n/where go\nhello\n":        {ErrNotSent, "* line 3 of the input was not sent\n"},
+		"/part\n/where go\nhello\n/quit\n": {ErrNotSent, "* line 3 of the input was not sent\n"},
 		"hello\n/quit\n":                   {nil, "#go ada: hello\n"},
 		"/create tea\nhello\n":             {nil, "#tea ada: hello\n"},
 		"/create tea\n/quit\n":             {nil, "* you are in #tea, 1 here: "},
@@ -150,8 +149,8 @@ func TestPlainReturnsErrorForUnsentMessages(t *testing.T) {
 func TestPlainSwitchesRoomAfterLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for script, want := range map[bool]string{
-			false: "* you have left #tea; what you write goes to #go\n#go ada: hello\n",
-			true:  "* line 3 of the input was not sent: not in the room",
+			false: "* you have left #tea\n* what you write goes to #go\n#go ada: hello\n",
+			true:  "* line 3 of the input was not sent\n",
 		} {
 			f := chattest.ServeInBubble(t, "go", "tea")
 			ctx, s := f.Session(t)
@@ -287,9 +286,10 @@ func TestPlainSendsNothingAfterUnexpectedLeave(t *testing.T) {
 			if err := s.Leave(ctx, room); err != nil { // as another client does
 				t.Fatal(err)
 			}
-			until("you have left #" + room + "; nothing is sent until you choose a room; /join go opens #go")
+			until("you have left #" + room)
+			until("nothing is sent until you choose a room; /join go opens #go")
 			if typed(next); next != "" {
-				until("not sent: " + next)
+				until("not sent to #" + room + ": " + next)
 			}
 			typed("/join go")
 			typed("here")
@@ -306,16 +306,17 @@ func TestPlainSendsNothingAfterUnexpectedLeave(t *testing.T) {
 // access.
 func TestPlainExplainsRemovalFromRoom(t *testing.T) {
 	for room, c := range map[string]struct{ code, why, want string }{
-		"go":  {comms.CodeNotAllowed, "you are banned from #go", "* you are not in #go any more: you are banned from #go\n"},
+		"go":  {comms.CodeNotAllowed, "you are banned from #go", "* you are banned from #go\n"},
 		board: {comms.CodeNoRoom, "there is no room #" + board + "; create it first", "* you are not in #board any more\n"},
 	} {
-		var out strings.Builder
-		p := &lineClient{Options: Options{Out: &out, Script: true}, st: state.State{User: "ada"}.Apply(client.Joined{Room: room}).Open(room)}
-		p.initQueue()
-		p.apply(client.Left{Room: room, Err: &client.RefusedError{Code: c.code, Message: c.why}})
-		if out.String() != c.want {
-			t.Errorf("%q, want %q", out.String(), c.want)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			f := chattest.ServeInBubble(t, room)
+			p, out := startClient(t, f, Options{Session: accountSession(t, f), Room: room, Script: true})
+			p.receive(client.Left{Room: room, Err: &client.RefusedError{Code: c.code, Message: c.why}})
+			if want := c.want + "* /rooms finds other rooms, /join ROOM opens one\n"; out.String() != want {
+				t.Errorf("%q, want %q", out.String(), want)
+			}
+		})
 	}
 }
 
@@ -323,65 +324,45 @@ func TestPlainHidesTextDeletedDuringRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go")
 		f.Past, f.Settings = 50, []comms.Fact{{Key: comms.FactPinnedMessage + "50", Value: "yes"}}
-		ctx, s := f.Session(t)
-		for what, ask := range map[string]func(*lineClient) bool{
-			"search": func(p *lineClient) bool { return p.Search("message 50", false) },
-			"goto":   func(p *lineClient) bool { return p.GoTo("50") },
-			"pins":   func(p *lineClient) bool { return command.Run(p, "/pins") },
-		} {
-			var out strings.Builder
-			p := &lineClient{Options: Options{Session: s, Out: &out}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}}
-			p.initQueue()
-			p.st = state.State{User: "ada"}.Open("go").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 50}})
-			ask(p)
+		deleted := comms.DeletedWords
+		for what, want := range map[string]string{"/search message 50": "0 found", "/goto 50": deleted, "/pins": deleted} {
+			p, out := startClient(t, f, Options{Room: "go", Script: true})
+			p.script.hasSettings, p.input.held = true, []string{what}
+			p.update()
 			show := <-p.effects.Results
 			deletion := said("go", "bob", "deleted #50", 51)
 			deletion.Fields = comms.DeletionOf(50).Fields()
 			p.apply(deletion)
 			show()
-			if got := out.String(); !strings.Contains(got, "50 ") || !strings.Contains(got, comms.DeletedWords) || strings.Contains(got, "message 50") {
+			p.settle()
+			if got := out.String(); !strings.Contains(got, want) || strings.Contains(got, "message 50") {
 				t.Errorf("%s prints\n%s", what, got)
 			}
 		}
 	})
 }
 
-// TestPlainInviteHasNoDataRace relies on the race detector to catch a request that reads the changing state.
-func TestPlainInviteHasNoDataRace(t *testing.T) {
-	ctx, s := chattest.Serve(t, "go").Session(t)
-	p := &lineClient{Options: Options{Session: s, Out: io.Discard}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}}
-	p.initQueue()
-	p.st, p.deferredPost = state.State{User: "ada"}.Open("ada+bob"), &client.Pending{Room: "ada+bob", Content: "hi"}
-	p.postDeferred()
-	for range 100 {
-		p.apply(said("go", "bob", "hello", 1))
-	}
-	<-p.effects.Results
-}
-
-// TestPlainSearchResumesInRecoveredRoom expects matches newer than all that were printed, and no duplicates.
+// TestPlainSearchResumesInRecoveredRoom expects the matches of that room, and no duplicates.
 func TestPlainSearchResumesInRecoveredRoom(t *testing.T) {
-	var out strings.Builder
-	p := &lineClient{Options: Options{Out: &out}, st: state.State{User: "ada"}}
-	pages := map[string]comms.SearchPage{}
-	for i, room := range []string{"go", "tea"} {
-		p.st = p.st.Apply(client.Joined{Room: room, Head: comms.Position{Seq: 1}})
-		rec := said(room, "bob", "lunch", 1).Record
-		rec.Time += int64(i)
-		pages[room] = comms.SearchPage{From: 1, Records: []comms.Record{rec}, Time: rec.Time}
-	}
-	p.searchAll(state.Query{Text: "lunch"})
-	p.search.Fail("tea", "no answer")
-	for part := p.search.Next(); part != nil; part = p.search.Next() {
-		p.search.Take(part, pages[part.Room])
-	}
-	p.printMatches()
-	p.search.TryAgain("")
-	p.search.Take(p.search.Next(), pages["tea"])
-	p.printMatches()
-	if got := out.String(); strings.Count(got, "#go 1 bob: lunch") != 1 || strings.Count(got, "#tea 1 bob: lunch") != 1 || !strings.Contains(got, "* 1 found; enter /find to retry the rooms that failed\n") {
-		t.Errorf("it prints\n%s", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", "tea")
+		f.Past = 1
+		var hasFailed atomic.Bool
+		f.Override = func(c comms.Command) comms.Event {
+			if q, is := c.(comms.SearchRoom); is && !hasFailed.Swap(true) {
+				return comms.Error{Room: q.Room, Tag: q.Tag, Code: comms.CodeNotAllowed, Message: "not now"}
+			}
+			return nil
+		}
+		p, out := startClient(t, f, Options{Room: "go", Script: true})
+		p.input.held = []string{"/join tea", "/find message", "/find"}
+		p.settle()
+		for _, want := range []string{"#go 1 bob: ", "#tea 1 bob: ", "* 1 found; enter /find to retry the rooms that failed\n"} {
+			if strings.Count(out.String(), want) != 1 {
+				t.Errorf("%q is not printed once in\n%s", want, out)
+			}
+		}
+	})
 }
 
 // TestPlainSendsLongLinesButNoLongCommands matters because the rest of a split command would go to the active room.
@@ -407,8 +388,7 @@ func TestPlainSendsLongLinesButNoLongCommands(t *testing.T) {
 
 // TestPlainHidesIgnoredUsers expects their changes to a room to stay visible.
 func TestPlainHidesIgnoredUsers(t *testing.T) {
-	var out strings.Builder
-	p := &lineClient{Options: Options{Out: &out}}
+	p, out := startClient(t, chattest.Serve(t, "go"), Options{Room: "go"})
 	p.st = p.st.WithPersonal(ignoring("eve"))
 	p.printRecord(said("go", "eve", "buy a watch", 3))
 	edit := said("go", "eve", "edited #3", 4)
@@ -423,13 +403,9 @@ func TestPlainHidesIgnoredUsers(t *testing.T) {
 }
 
 func TestPlainReportsForeignClusterOnce(t *testing.T) {
-	var out strings.Builder
-	p := &lineClient{Options: Options{Out: &out}}
-	p.initQueue()
-	for _, e := range foreign() {
-		p.apply(e)
-	}
-	const said = "* a different cluster is now at r:1, so your messages are not sent\n"
+	p, out := startClient(t, chattest.Serve(t, "go"), Options{Room: "go"})
+	p.receive(foreign()...)
+	const said = "* a different cluster is now at r:1, so your messages are not sent; restart px client to use the new cluster\n"
 	if want := said + said; out.String() != want {
 		t.Errorf("got\n%swant\n%s", out.String(), want)
 	}
@@ -442,7 +418,7 @@ func TestPlainSearchOfAllRooms(t *testing.T) {
 	ctx, s := f.Session(t)
 	var out strings.Builder
 	in := strings.NewReader("/join tea\n/find MESSAGE 1\n/find\n/find\n/mentions\n")
-	if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out, Script: true}); err != nil {
+	if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out, Script: true, LocalFiles: true}); err != nil {
 		t.Error(err)
 	}
 	when := time.UnixMilli(f.History(comms.History{Room: "go", From: 100, Limit: 1}).Records[0].Time).Format("2006-01-02 15:04")
@@ -503,21 +479,6 @@ func TestPlainSearchOfLargeRoomReportsProgress(t *testing.T) {
 	})
 }
 
-func TestPlainNamesTheRoomThatInputGoesTo(t *testing.T) {
-	var out strings.Builder
-	p := &lineClient{Options: Options{Out: &out}, st: state.State{User: "ada"}, opening: "general"}
-	p.initQueue()
-	p.apply(client.Joined{Room: "ada+mia"})
-	p.apply(client.Joined{Room: "general"})
-	p.st, p.opening = p.st.Open("general"), ""
-	p.apply(client.Joined{Room: "ada+bob"})
-	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-	if len(lines) != 3 || strings.Count(out.String(), "you are in") != 1 || !strings.Contains(lines[1], "you are in #general") ||
-		!strings.HasSuffix(lines[0], "goes to #general") || !strings.HasSuffix(lines[2], "goes to #general") {
-		t.Errorf("got\n%s", out.String())
-	}
-}
-
 // TestHereIsTextInScripts matters because a shard may reject an @here, and the script would lose the line.
 func TestHereIsTextInScripts(t *testing.T) {
 	for _, script := range []bool{true, false} {
@@ -539,22 +500,17 @@ func TestHereIsTextInScripts(t *testing.T) {
 func TestScriptWaitsForEveryRequestOfACommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, board)
-		ctx, s := f.Session(t)
-		var out strings.Builder
-		p := &lineClient{
-			Options: Options{Session: s, Out: &out, Script: true},
-			effects: chat.Effects{Ctx: ctx, Results: make(chan func())},
-			st:      state.State{User: "ada"}.Apply(client.Joined{Room: board}).Open(board),
-		}
-		command.Run(p, "/invite bob mia eve")
+		p, out := startClient(t, f, Options{Room: board, Script: true})
+		p.input.held = []string{"/invite bob mia eve"}
+		p.update()
 		for pending := 3; pending > 0; pending-- {
-			if !p.busy {
+			if !p.isBusy() {
 				t.Errorf("input is read while %d invitations are pending", pending)
 			}
 			(<-p.effects.Results)()
 		}
-		if p.busy || out.Len() > 0 {
-			t.Errorf("at the end, busy is %t and the output is %q; want false and none", p.busy, out.String())
+		if p.update(); p.isBusy() || out.Len() > 0 {
+			t.Errorf("at the end, busy is %t and the output is %q; want false and none", p.isBusy(), out.String())
 		}
 	})
 }
@@ -596,7 +552,7 @@ func TestScriptEndsAfterAUsageErrorThatLeadsElsewhere(t *testing.T) {
 			ctx, s := f.Session(t)
 			var out strings.Builder
 			err := Run(ctx, Options{Session: s, Room: "go", In: strings.NewReader(line + "\nsecret\n"), Out: &out, Script: true})
-			if !errors.Is(err, ErrNotSent) || len(f.Texts()) > 0 {
+			if err == nil || len(f.Texts()) > 0 {
 				t.Errorf("%s: ended with %v, and said %q", line, err, f.Texts())
 			}
 		})

@@ -1,14 +1,12 @@
 package plain
 
 import (
-	"crypto/ed25519"
 	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/comms"
 )
@@ -17,7 +15,6 @@ func TestLineModeTellsOperatorsOfProblemsExceptInScripts(t *testing.T) {
 	for script, want := range map[bool]int{false: 1, true: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			f := chattest.ServeInBubble(t, "go", "@ada")
-			f.GiveNames("fake", map[string]string{})
 			f.Override = func(c comms.Command) comms.Event {
 				switch c := c.(type) {
 				case comms.ListPeople:
@@ -27,13 +24,7 @@ func TestLineModeTellsOperatorsOfProblemsExceptInScripts(t *testing.T) {
 				}
 				return nil
 			}
-			_, key, _ := ed25519.GenerateKey(nil)
-			opts := client.Options{Routers: []string{f.Addr()}, User: "ada", Dial: f.Dial, Key: key, Claim: true}
-			s, err := client.Connect(t.Context(), opts)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer s.Close()
+			s := accountSession(t, f)
 			in, typing := io.Pipe()
 			time.AfterFunc(time.Hour, func() { typing.Close() })
 			var out strings.Builder

@@ -46,9 +46,8 @@ func RunRemote(ctx context.Context, opts RemoteOptions) error {
 	defer s.Close()
 	notice("you are " + s.User() + ", in line mode; /help lists the commands")
 	return Run(ctx, Options{
-		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: chat.LoadZone(opts.TZ),
-		DisplayNames: true, Backlog: remoteBacklog, RegisterHint: "an SSH key", SSH: opts.SSH,
-		AccessInstructions: access.New(access.Config{Remote: true, SSH: opts.SSH}, nil).Instructions(),
+		Session: s, Room: state.General, In: in, Out: opts.Out,
+		DisplayNames: true, Backlog: remoteBacklog, SSH: opts.SSH, TZ: opts.TZ,
 	})
 }
 

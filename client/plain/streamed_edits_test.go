@@ -2,13 +2,11 @@ package plain
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"positivity-exchange/client"
-	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/comms"
 )
 
@@ -23,14 +21,11 @@ func TestOnlyLastEditOfStreamIsPrinted(t *testing.T) {
 		"user":    {"", "abc", "#go eve: …\n#go eve: changed: a\n#go eve: changed: ab\n#go eve: changed: abc\n"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var out strings.Builder
-			p := &lineClient{Options: Options{Out: &out}, effects: chat.Effects{Ctx: t.Context(), Results: make(chan func())}}
-			p.st = p.st.Open("go").Apply(client.Joined{Room: "go"})
+			p, out := startClient(t, chattest.ServeInBubble(t, "go"), Options{Room: "go"})
 			receive := func(text string, seq int, fields comms.Fields) {
 				m := said("go", "eve", text, uint64(seq))
 				m.Fields = fields
-				p.st = p.st.Apply(m)
-				p.printRecord(m)
+				p.receive(m)
 			}
 			receive("…", 1, c.fields)
 			for i, text := range []string{"a", "ab", c.last} {

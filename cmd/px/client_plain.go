@@ -89,7 +89,7 @@ func runPlain(c *cli.Context, config profile.Config, link access.Link, usesLastS
 		Session: s, Room: config.Room, Seq: link.Seq, RoomIsExplicit: c.String("room") != "",
 		In: in, Out: out, Script: !interactive, LocalFiles: true, MinTimeout: clientTimeout(),
 		DisplayNames: interactive && isOnScreen,
-		RegisterHint: registerCommandLine(c, config.Router, s.User()),
+		Routers:      config.Router, Trust: trust, Command: service.SelfCommand(),
 	})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {
 		return service.ErrInterrupted

@@ -119,6 +119,9 @@ func slashCommandReference() string {
 			if c.Needs == syntax.NeedsScreen {
 				c.Does += " (not with --plain)"
 			}
+			if c.Needs == syntax.NeedsUser {
+				c.Does += " (not with piped input)"
+			}
 			usage := strings.ReplaceAll(strings.TrimSpace(c.Name+" "+c.Args), "|", `\|`)
 			fmt.Fprintf(&out, "| `/%s` | %s | %s |\n", usage, markdownCell(c.Does), strings.Join(aliases, ", "))
 		}

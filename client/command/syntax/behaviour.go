@@ -104,6 +104,11 @@ func (p Parsed) IsUrgent() bool {
 	return slices.Contains([]string{"delete", "ban", "unban", "mute", "unmute", "purge"}, p.Command)
 }
 
+// ChecksConnection reports whether the line has a text, and requires a connection although its row does not.
+func (p Parsed) ChecksConnection() bool {
+	return p.HasText() && slices.Contains([]string{"also", "remind", "share", "status"}, p.Command)
+}
+
 // IsBoundToRoom reports whether the command would change something else in another room.
 func (p Parsed) IsBoundToRoom() bool {
 	if seq, _ := CutNumber(p.Args); p.Command == "upload" || p.Command == "remind" {

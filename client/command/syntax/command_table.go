@@ -52,11 +52,24 @@ type Need int
 // Preconditions of commands.
 const (
 	NeedsNothing Need = iota
-	NeedsScreen       // the command works only in the full-screen client
+	NeedsScreen       // the command uses a screen, a draft or the login page, which line mode lacks
+	NeedsUser         // the command uses the account's room list and unread messages, which piped input does not load
 	NeedsSession      // the user must be logged in, though possibly disconnected
 	NeedsRouter       // the client must be connected to a router
 	NeedsRoom         // the client must be connected to the room's shard or to a router
 )
+
+// Describe returns what a client lacks if the precondition is not met.
+func (n Need) Describe() string {
+	switch n {
+	case NeedsScreen:
+		return "the full-screen client"
+	case NeedsUser:
+		return "a terminal, and does not work with piped input"
+	default:
+		return "a connection; try again after reconnecting"
+	}
+}
 
 // ReactsTo is the help text for /react and the '+' key.
 const ReactsTo = "react to a message"
@@ -93,7 +106,7 @@ func CommandGroups() []CommandGroup {
 				Keywords: "unsend undo remove retract recall"},
 			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsSession,
 				Runs: InRoom, Target: OthersMessage, Shows: "React to", External: true, Keywords: "emoji"},
-			{Name: "share", Args: "[#NUMBER] NAME or #ROOM [TEXT]", Does: "post a link to a message", Needs: NeedsScreen,
+			{Name: "share", Args: "[#NUMBER] NAME or #ROOM [TEXT]", Does: "post a link to a message",
 				Runs: InRoom, Target: MessageAndPlace, Shows: "Share", Text: TextAfterFirst, External: true,
 				Keywords: "forward"},
 			{Name: "pin", Args: "[#NUMBER]", Does: "pin a message", Needs: NeedsSession,
@@ -126,13 +139,13 @@ func CommandGroups() []CommandGroup {
 				Runs: Anywhere, Opens: Room, Target: NewRoom, Shows: "Create the private room", Text: TextAfterFirst},
 			{Name: "invite", Args: "NAME ... [#ROOM]", Does: "add users to the room", Needs: NeedsRoom, split: namesAndRoom,
 				Runs: InRoom, Target: Users, Shows: "Add %s to %s"},
-			{Name: "invite-code", Also: []string{"newcomer"}, Args: "[[external] COUNT, list, revoke ID]", Does: "invite a new user", Needs: NeedsScreen,
+			{Name: "invite-code", Also: []string{"newcomer"}, Args: "[[external] COUNT, list, revoke ID]", Does: "invite a new user",
 				Runs: OnScreen},
 			{Name: "report", Args: "[#NUMBER] [REASON]", Does: "report a message to owners", Needs: NeedsRoom,
 				Runs: InRoom, Target: OthersMessage, Shows: "Report", Text: AllText},
 			{Name: "whois", Args: "NAME", Does: "show a user's status", Needs: NeedsRouter,
 				Runs: InRoom, Target: User, External: true},
-			{Name: "status", Args: "[TEXT [until TIME], off]", Does: "say what you are doing", Needs: NeedsScreen,
+			{Name: "status", Args: "[TEXT [until TIME], off]", Does: "say what you are doing",
 				Runs: Anywhere, Text: AllText, External: true, Keywords: "away busy vacation"},
 			{Name: "presence", Args: "[hide or show]", Does: "hide your online status", Needs: NeedsRouter,
 				Runs: OnScreen, External: true},
@@ -158,13 +171,13 @@ func CommandGroups() []CommandGroup {
 			{Name: "users", Also: []string{"names", "n", "who"}, Args: "[ROOM]", Does: "list the users in a room", split: roomOnly,
 				Runs: OnScreen, External: true, Keywords: "members online"},
 			{Name: "pins", Does: "list pinned messages", Needs: NeedsRoom, Runs: OnScreen, External: true},
-			{Name: "notify", Args: "all, mentions or none", Does: "choose when to be notified", Needs: NeedsScreen,
+			{Name: "notify", Args: "all, mentions or none", Does: "choose when to be notified", Needs: NeedsUser,
 				Runs: OnScreen, External: true, Keywords: "notifications mute silence"},
-			{Name: "star", Args: "[off]", Does: "list the room first", Needs: NeedsScreen, Runs: OnScreen, External: true,
+			{Name: "star", Args: "[off]", Does: "list the room first", Needs: NeedsUser, Runs: OnScreen, External: true,
 				Keywords: "favourite favorite"},
 			{Name: "section", Args: "[[rename] NAME, off, list]", Does: "put the room in a section", Needs: NeedsRouter,
 				Runs: OnScreen, External: true, Keywords: "folder category group"},
-			{Name: "move", Args: "POSITION", Does: "move the room in the list", Needs: NeedsScreen,
+			{Name: "move", Args: "POSITION", Does: "move the room in the list", Needs: NeedsUser,
 				Runs: OnScreen, External: true},
 		}},
 		{ForOwners, []Command{
@@ -201,25 +214,25 @@ func CommandGroups() []CommandGroup {
 		{ForReading, []Command{
 			{Name: "search", Args: "[TEXT]", Does: "search this room", Runs: OnScreen, External: true},
 			{Name: "find", Args: "[TEXT]", Does: "search all rooms", Runs: Anywhere, External: true},
-			{Name: "unread", Args: "[#NUMBER]", Does: "mark as unread", Needs: NeedsScreen,
+			{Name: "unread", Args: "[#NUMBER]", Does: "mark as unread", Needs: NeedsUser,
 				Runs: OnScreen, Target: Selection, External: true},
 			{Name: "mentions", Also: []string{"activity"}, Does: "Activity: messages for you", Runs: Anywhere, External: true},
-			{Name: "later", Args: "[#NUMBER] [TIME, done, list]", Does: "keep a message for later", Needs: NeedsScreen,
+			{Name: "later", Args: "[#NUMBER] [TIME, done, list]", Does: "keep a message for later", Needs: NeedsUser,
 				Runs: InRoom, Target: MessageAndTime, External: true, Keywords: "bookmark save"},
-			{Name: "remind", Args: "[me to TEXT] TIME", Does: "set a reminder", Needs: NeedsScreen,
+			{Name: "remind", Args: "[me to TEXT] TIME", Does: "set a reminder", Needs: NeedsUser,
 				Runs: InRoom, Target: NoteAndTime, Text: TextAfterFirst, External: true},
 			{Name: "replies", Args: "[#NUMBER]", Does: "list replies to a message",
 				Runs: OnScreen, Target: Selection, External: true},
 			{Name: "thread", Args: "[#NUMBER [TEXT]]", Does: "open or write in a thread",
 				Runs: OnScreen, Opens: Thread, Target: Selection, Text: TextAfterFirst, External: true},
-			{Name: "threads", Does: "list threads you follow", Needs: NeedsScreen, Runs: Anywhere, External: true},
+			{Name: "threads", Does: "list threads you follow", Needs: NeedsUser, Runs: Anywhere, External: true},
 			{Name: "also", Args: "TEXT", Does: "reply in thread and room", Needs: NeedsScreen,
 				Runs: InRoom, Text: AllText, External: true},
-			{Name: "follow", Args: "[#NUMBER]", Does: "get a thread's replies", Needs: NeedsScreen,
+			{Name: "follow", Args: "[#NUMBER]", Does: "get a thread's replies", Needs: NeedsUser,
 				Runs: OnScreen, Target: Selection, External: true},
-			{Name: "unfollow", Args: "[#NUMBER]", Does: "stop following a thread", Needs: NeedsScreen,
+			{Name: "unfollow", Args: "[#NUMBER]", Does: "stop following a thread", Needs: NeedsUser,
 				Runs: OnScreen, Target: Selection, External: true},
-			{Name: "link", Args: "[#NUMBER]", Does: "show a link to a message", Needs: NeedsScreen,
+			{Name: "link", Args: "[#NUMBER]", Does: "show a link to a message",
 				Runs: OnScreen, Target: Selection, External: true},
 			{Name: "goto", Args: "NUMBER, LINK or DATE", Does: "go to a message or date",
 				Runs: OnScreen, Opens: Room, Repeats: true, External: true},
@@ -232,17 +245,17 @@ func CommandGroups() []CommandGroup {
 				Runs: Anywhere, External: true, Keywords: "nickname avatar"},
 			{Name: "register", Also: []string{"claim"}, Does: "register your username", Needs: NeedsScreen, Runs: Anywhere},
 			{Name: "unregister", Also: []string{"unclaim"}, Does: "undo a recent registration", Needs: NeedsScreen, Runs: OnScreen},
-			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion", Needs: NeedsScreen,
+			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion",
 				Runs: OnScreen, External: true},
-			{Name: "device", Also: []string{"devices"}, Args: "[list, remove NAME]", Does: "add or remove a device", Needs: NeedsScreen,
+			{Name: "device", Also: []string{"devices"}, Args: "[list, remove NAME]", Does: "add or remove a device",
 				Runs: Anywhere, External: true},
-			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", Needs: NeedsScreen, split: roomOnly,
+			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", split: roomOnly,
 				Runs: OnScreen},
 			{Name: "bot", Also: []string{"bots"}, Args: "[create NAME]", Does: "list or manage your bots", Needs: NeedsRouter,
 				Runs: OnScreen},
-			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Needs: NeedsScreen, Runs: Anywhere, External: true,
+			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Runs: Anywhere, External: true,
 				Keywords: "snooze mute silence"},
-			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsScreen,
+			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications",
 				Runs: Anywhere, External: true},
 			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings",
 				Runs: Anywhere, External: true},

@@ -21,7 +21,7 @@ func TestPlainClient(t *testing.T) {
 	if err == nil || !strings.Contains(string(out), "the remaining input was not sent") { // A guest cannot send a direct message.
 		t.Fatalf("%v: %s", err, out)
 	}
-	for _, want := range []string{"* you are in #pipes, 1 here", "#pipes ada: hello\n", "unknown command /fly", "#pipes ada: /slash\n", "#pipes * ada waves\n", "* #general: Everything", "* /goto requires a message number or a date", "px user register --router " + router + " ada\n", "\n* you are not in #tea\n", "* you are in #new-room, 1 here: All of us\n", "#pipes ada: from afar\n"} {
+	for _, want := range []string{"* you are in #pipes, 1 here", "#pipes ada: hello\n", "unknown command /fly", "#pipes ada: /slash\n", "#pipes * ada waves\n", "* #general: Everything", "* /goto requires a message number or a date", "px user register --router " + router + " ada\n", "\n* you are not in #tea: /join it first\n", "* you are in #new-room, 1 here: All of us\n", "#pipes ada: from afar\n"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("%q is missing in\n%s", want, out)
 		}
@@ -93,7 +93,7 @@ func TestLineModeContinuesIfDefaultRoomIsClosed(t *testing.T) {
 	}
 	args := []string{"client", "--plain", "--config", config, "--router", c.router}
 	out, code := pxWithInput("/join ajar\nhello\n", args...)
-	if code != 0 || !strings.Contains(out, "* #shut was deleted, and its name cannot be used again; /rooms finds other rooms") || !strings.Contains(out, "* you are in #ajar") {
+	if code != 0 || !strings.Contains(out, "* #shut was deleted, and its name cannot be used again\n* /rooms finds other rooms") || !strings.Contains(out, "* you are in #ajar") {
 		t.Errorf("a script: %d, %s", code, out)
 	}
 	if out, code = pxWithInput("/join ajar\nhello\n", append(args, "--room", "shut")...); code != exitFailed || !strings.Contains(out, "cannot be used again: the remaining input was not sent") {

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
-// The page and line mode have their own rules for the input's destination. One table holds all to the same behaviour.
+// The page has its own rules for the input's destination. One table holds all front ends to the same behaviour.
 
 func TestDestinationInTerminal(t *testing.T) {
 	testlevel.System(t)
@@ -24,9 +24,9 @@ func TestDestinationInTerminal(t *testing.T) {
 
 func TestDestinationInLineMode(t *testing.T) {
 	testlevel.System(t)
-	needScreen := []string{ // Line mode has no finder and no reminders, and cannot put a draft aside.
+	needScreen := []string{ // Line mode has no finder, and cannot put a draft aside.
 		"Esc does not take the draft along", "Esc restores the old room's draft", "a draft stays with the first place",
-		"a place opens while the finder is open", "a reminder's note stays private", "a reminder fails with its place",
+		"a place opens while the finder is open",
 	}
 	for _, transitions := range destinationTable() {
 		if !slices.Contains(needScreen, transitions.name) {

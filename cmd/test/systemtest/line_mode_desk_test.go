@@ -105,7 +105,7 @@ func (term *lineTerminal) look() sight {
 		switch room := announcedRoom.FindStringSubmatch(line); {
 		case line == clearScreen:
 			s.Unsent = ""
-		case strings.Contains(line, "not sent: "):
+		case strings.Contains(line, "not sent to "):
 			s.Unsent += line
 		case strings.HasPrefix(line, fmt.Sprintf("* /%d ", len(s.Options)+1)):
 			s.Options = append(s.Options, line)

@@ -12,35 +12,18 @@ import (
 	"positivity-exchange/comms/roles"
 )
 
-// printJoined announces a joined room. It prints "you are in" only for the room to which the next input line goes, not
-// for private rooms that are joined in the background.
-func (p *lineClient) printJoined(e client.Joined) {
-	target := cmp.Or(p.opening, p.st.Active)
-	if e.Room == target || (target == "" && !p.hasNamesakes) {
-		p.Say("you are in %s, %d here: %s", p.st.Label(e.Room), e.Count, e.Description)
-		return
-	}
-	if p.unopened[e.Room] && state.IsConversation(e.Room) {
-		return // A user may have hundreds, which would bury the missed messages.
-	}
-	text := fmt.Sprintf("also following %s (%s switches to it)", p.st.Label(e.Room), p.st.ReopenCommand(e.Room))
-	if !p.hasNamesakes {
-		text += "; what you write goes to " + p.st.Label(target)
-	}
-	p.Say("%s", text)
-}
-
 // printRecord prints a message, or a description of any other record.
 func (p *lineClient) printRecord(m client.Message) {
 	line := state.Line{Record: m.Record}
 	switch {
-	case p.st.Personal.Silences(m.Record), p.isReplayedPrivateRecord(m), p.st.IsInitialSetting(m.Room, line):
+	case p.st.Personal.Silences(m.Record), p.st.IsInitialSetting(m.Room, line):
 		return
 	case m.Kind != comms.KindMessage:
-		p.Say("%s: %s", p.st.Label(m.Room), p.st.Describe(line))
+		p.say("%s: %s", p.st.Label(m.Room), p.st.Describe(line))
 		return
 	}
-	p.missed.cover(m.Room, m.Seq, comms.MaxSeq)
+	followed := p.follow(m.Room)
+	followed.firstPrinted = min(cmp.Or(followed.firstPrinted, m.Seq), m.Seq)
 	if !p.holdEdit(m) {
 		p.printMessage(m)
 	}
@@ -72,8 +55,19 @@ func (p *lineClient) printMessage(m client.Message) {
 	}
 }
 
-// isReplayedPrivateRecord reports whether a record of a private room predates this client's start. A resumed conversation replays such
-// records.
-func (p *lineClient) isReplayedPrivateRecord(m client.Message) bool {
-	return comms.IsPrivate(m.Room) && m.Time < p.st.Since.Add(p.st.ClockOffset-comms.ClockSkew).UnixMilli()
+// printFetched prints the messages among fetched records, except those of ignored users.
+func (p *lineClient) printFetched(room string, records []comms.Record) {
+	for _, rec := range records {
+		if rec.Kind == comms.KindMessage && !p.st.Personal.Hides(state.Line{Record: rec}) {
+			p.printNumbered("", room, rec)
+		}
+	}
+}
+
+// printNumbered prints a fetched message on one line, with its room and number.
+func (p *lineClient) printNumbered(before, room string, rec comms.Record) {
+	before += fmt.Sprintf("%s %d ", p.prefix(room), rec.Seq)
+	author := p.author(rec)
+	defer p.notePrinted(room, rec.Seq)
+	p.print("%s", textio.FormatWithPrefix(before, author, strings.ReplaceAll(rec.Content, "\n", " / ")))
 }
