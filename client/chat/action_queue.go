@@ -39,11 +39,17 @@ var (
 // Queue transmits a client's messages and actions. Only the event loop may use it.
 type Queue struct {
 	*core
-	Changes
 
 	jobs     map[*pending.Action]*Job
-	revised  map[string]string // see Revise: the new texts by message ID
+	revised  map[string]string              // see Revise: the new texts by message ID
+	changes  map[*client.Change]func(error) // what follows each change that the session has yet to report
 	hasTimer bool
+}
+
+func newQueue(c *core) *Queue {
+	return &Queue{
+		core: c, jobs: map[*pending.Action]*Job{}, revised: map[string]string{}, changes: map[*client.Change]func(error){},
+	}
 }
 
 // Job is the work of an action.
@@ -148,7 +154,8 @@ func (q *Queue) transmit(s *client.Session, a *pending.Action, job *Job) {
 		})
 		return
 	}
-	change := q.track(s.NewChange(a.Room), end)
+	change := s.NewChange(a.Room)
+	q.changes[change] = end
 	q.effects.Go(func() { change.Apply(ctx, job.Run) })
 }
 
@@ -193,7 +200,9 @@ func (q *Queue) abandon() {
 	for _, a := range q.st.Pending.Actions() {
 		q.end(a, client.ErrClosed)
 	}
-	q.Changes.abandon()
+	for change := range q.changes {
+		q.endChange(change, client.ErrClosed)
+	}
 }
 
 // Apply reports whether an event concerns only the queue.
@@ -208,8 +217,11 @@ func (q *Queue) Apply(e client.Event) bool {
 		return pause > 0
 	case client.Message:
 		q.reviseCopy(e)
+	case client.Changed:
+		q.endChange(e.Change, e.Err)
+		return true
 	}
-	return q.Changes.Apply(e)
+	return false
 }
 
 func (q *Queue) endPause(room string) {

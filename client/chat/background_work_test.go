@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 
@@ -41,4 +42,27 @@ func TestInputFollowsALateResponse(t *testing.T) {
 			t.Errorf("#%d is shown, with %q", a.st.Chosen, got)
 		}
 	})
+}
+
+func TestTaskIncludesTheWorkOfItsResults(t *testing.T) {
+	effects := &Effects{Ctx: t.Context(), Results: make(chan func())}
+	var task Task
+	effects.Track(&task, func() {
+		effects.Start(func(context.Context) func() {
+			return func() { effects.Request(func(context.Context) func() { return nil }) }
+		})
+	})
+	effects.Start(func(ctx context.Context) func() { // This work has another cause, and outlasts the task.
+		<-ctx.Done()
+		return nil
+	})
+	for results := range 2 {
+		if task.IsDone() {
+			t.Fatalf("the task is done after %d of 2 results", results)
+		}
+		(<-effects.Results)()
+	}
+	if !task.IsDone() {
+		t.Error("the task is not done after its results")
+	}
 }

@@ -22,7 +22,7 @@ func (c *commands) Set(args string) bool {
 			}
 		}
 		if name == "" || name == comms.FactTimeZone {
-			c.Tell(c.st.ListItem(DescribeZone(c.st.Personal.TimeZone())))
+			c.Tell(c.st.ListItem(describeZone(c.st.Personal.TimeZone())))
 			found = true
 		}
 		if !found {

@@ -14,9 +14,9 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
-	"positivity-exchange/client/state/pending"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/later"
 	"positivity-exchange/resources/contain"
 )
 
@@ -46,7 +46,7 @@ type Controller struct {
 	follower         follow.Follower
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
-	reminders        announcedReminders
+	reminders        []later.Entry    // those that have been announced
 	notes            []waitingNote
 	listed           listedMessages // see ScheduledRows
 	problems         problemChecks
@@ -119,7 +119,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 			c.loadPersonalRoom()
 		}
 	}}
-	shared.queue = &Queue{core: shared, jobs: map[*pending.Action]*Job{}, revised: map[string]string{}}
+	shared.queue = newQueue(shared)
 	c.input = Input{core: shared, owner: c}
 	c.threads = threadLoader{core: shared}
 	c.links = previewLoader{core: shared}
@@ -137,7 +137,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 		}
 	}
 	if !opts.Remote {
-		c.zones.system = NewSystemZone()
+		c.zones.system = newSystemZone()
 	}
 	c.applyConfig(opts.Config)
 	return c
@@ -224,7 +224,7 @@ func (c *Controller) Maintain() {
 		c.reads.storeSeenAhead()
 		c.reads.requestReceipt()
 	}
-	c.reminders.Announce(*c.st, c.effects, c.session, c.alertOfReminder)
+	c.announceReminders()
 	c.input.maintain()
 	c.updateStatus()
 	c.reportDraftChange()

@@ -231,7 +231,7 @@ func (c *core) keepUnconfirmed(kept *pending.NotSent) (end func(error)) {
 	kept.Unsure = true
 	c.st.Pending.Request(kept)
 	return func(err error) {
-		kept.Unsure = HasUnknownOutcome(err)
+		kept.Unsure = hasUnknownOutcome(err)
 		c.st.Pending.Respond(kept, err != nil)
 	}
 }

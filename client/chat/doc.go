@@ -1,6 +1,7 @@
-// Package chat drives a user's session for an interactive front end: login and accounts, posting and the outbox, slash
-// commands, history, read marks, private rooms, search, and saving the state on disk or in the cluster. It does not
-// draw, read keys or run an event loop. Read controller.go first, then frontend_events.go and input_lines.go.
+// Package chat drives a user's session for every front end (client/tui, client/web and client/plain): login and
+// accounts, posting and the outbox, slash commands, history, read marks, private rooms, search, and saving the state on
+// disk or in the cluster. It does not draw, read keys or run an event loop. Read controller.go first, then
+// frontend_events.go and input_lines.go.
 //
 // # Driving a Controller
 //
@@ -55,14 +56,45 @@
 // A server that runs one controller per remote user sets Options.Remote, Options.LogIn and Options.Ping. If the device
 // keeps its own outbox and may reconnect, as in client/web, see also TakeOutcomes and device_reconnect.go.
 //
+// A front end that has logged in by itself, such as line mode, calls Adopt instead of Start. [Limits] turns off the work
+// that it does not want, and Options.WrapCommands replaces the effects that need a screen.
+//
+// # From Enter to the stored message
+//
+//  1. Resolve (input_lines.go). Input.Submit passes the draft to Input.Resolve, which returns a pending.Intent: the
+//     exact line to run, and whether it is refused, opens a place (a room or a conversation), needs a lookup (data from
+//     the cluster, such as a user's name) or needs the user's answer to a question. A front end without a draft calls
+//     Input.Resolve and Input.Enter itself.
+//  2. Run or wait (Input.enter). A line that needs nothing runs at once if the input is direct; see the states below.
+//     Otherwise it is added to a pending.Destination, whose lines Input.advance runs in order.
+//  3. Dispatch (slash_commands.go). commands.runIntent calls command.Run, which parses the line and calls a method of
+//     the type commands. For text, that is commands.Post, which leads to Controller.post.
+//  4. Post (post_messages.go). Controller.post rejects the text if it is invalid, or if the user has left the room.
+//     Otherwise it adds a line to Room.Waiting, and passes the record to the session with postRecord. If the room is
+//     not joined, is unreachable or is in slow mode, or if an earlier message or action waits, Queue.Step
+//     (action_queue.go) passes it later. Until then the user can edit or delete it.
+//  5. Acknowledge (session_events.go). The session resends the record until its shard responds. Controller.Apply then
+//     gets a client.Message with the same ID, and State.Apply moves the line to Room.Lines. After a client.SendFailed,
+//     the line stays in Room.Waiting, marked as failed, and /retry sends it again.
+//
+// # States of the input
+//
+// State.Pending.Destination has the state, and destination.go the transitions.
+//
+//   - Direct: there is no destination, and lines run in the active room.
+//   - Opening (pending.PhaseOpening): a line such as /dm or /create has asked for a place that is not known yet, and
+//     later lines wait for it. The state ends once the room's name is known. Text then awaits the join as in step 4.
+//   - Waiting (pending.PhaseArrived): the place is open, but the first line needs a lookup or an earlier message. The
+//     input becomes direct when all lines have run.
+//   - Asking (Destination.Question, in either of these phases): the first line needs Input.Answer or Input.Cancel.
+//   - Failed (pending.PhaseFailed): the place did not open, or the active room was lost. Text is listed in
+//     State.Pending.NotSent, and goes to no room until the user chooses one.
+//
+// An edit of a message that is not stored yet waits by itself (pending.PhaseParked), and later lines pass it.
+//
 // # Inside
 //
 // History loading (history_loading.go), read marks (read_marks_sync.go), persistence (save_state.go) and search
 // (search.go) each have a type that owns its fields. A slash command is declared in client/command, and takes effect in
 // a method of the type commands (slash_commands.go, room_commands.go, account_commands.go).
-//
-// # Operations without a Controller
-//
-// Line mode (client/plain) receives a session that is already logged in, waits for each request and keeps no history,
-// so it has its own loop. It shares [Queue] and the package-level functions, such as [LogIn] and [SetFact].
 package chat

@@ -14,34 +14,21 @@ import (
 // make it external (demote it) or a full member (promote it) while its user is connected. The router then sends
 // client.ServerChanged, and this file removes or restores the public rooms without a new login.
 
-// AccountKindNotice tells a user that an operator has just demoted or promoted the account.
-func AccountKindNotice(server comms.ServerInfo) string {
-	if server.External {
-		return "your account is now external, so you have only your private rooms and conversations"
-	}
-	return "you are now a full member, and can open public rooms"
-}
-
-// LeavePublicRooms makes a demoted user's session leave all public rooms. The account's stored room list keeps them,
-// so that they return after a promotion.
-func LeavePublicRooms(st state.State, effects *Effects, s *client.Session) {
-	for _, r := range st.Rooms {
-		if !st.MayOpen(r.Name) && (r.Joined || r.Joining) {
-			_ = s.Leave(effects.Ctx, r.Name) // The shard may have removed the user already.
-		}
-	}
-}
-
 // changeAccountKind announces a demotion or a promotion. A demotion closes the public rooms. A promotion reloads the
 // account's room list, which joins them again.
 func (c *Controller) changeAccountKind() {
 	c.resetPeople()
-	c.Say("%s", AccountKindNotice(c.st.Server))
 	if c.st.Server.External {
-		LeavePublicRooms(*c.st, c.effects, c.session)
+		c.Say("your account is now external, so you have only your private rooms and conversations")
+		for _, r := range c.st.Rooms { // The stored room list keeps them.
+			if !c.st.MayOpen(r.Name) && (r.Joined || r.Joining) {
+				_ = c.session.Leave(c.effects.Ctx, r.Name) // The shard may have removed the user already.
+			}
+		}
 		c.dropPublicRooms()
 		return
 	}
+	c.Say("you are now a full member, and can open public rooms")
 	if d := c.st.Pending.Destination(); d.Phase() == pending.PhaseFailed { // A room failed to open, and that error may be outdated.
 		c.input.fail(d, c.st.Notice)
 	}

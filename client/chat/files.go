@@ -19,8 +19,8 @@ import (
 // progressInterval is the time between updates of a transfer's progress.
 const progressInterval = 200 * time.Millisecond
 
-// UploadUsage explains /upload without a path.
-const UploadUsage = "usage: /upload PATH... [-- COMMENT]; most terminals insert the path when you drag a file into the window"
+// uploadUsage explains /upload without a path.
+const uploadUsage = "usage: /upload PATH... [-- COMMENT]; most terminals insert the path when you drag a file into the window"
 
 // Upload runs /upload, which shares local files in the active room. A remote user's files are on another machine, and
 // the path would refer to the gateway's, so that user gets instructions instead.
@@ -31,10 +31,10 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 	case c.opts.Remote && c.opts.SSH == "":
 		return c.refuse("to share a file, use the attach button, or paste or drop it into the window")
 	case c.opts.Remote:
-		c.Tell(SSHUploadHint(c.opts.SSH, c.st.User, room, replyTo.Seq, inThread))
+		c.Tell(sshUploadHint(c.opts.SSH, c.st.User, room, replyTo.Seq, inThread))
 		return true
 	case path == "":
-		return c.refuse(UploadUsage)
+		return c.refuse(uploadUsage)
 	case c.rejectIfLeft(room):
 		return false
 	}
@@ -97,17 +97,25 @@ func (c *Controller) SaveThen(seq uint64, then func(path string)) bool {
 	case c.opts.Remote:
 		for _, seq := range files {
 			line, _ := c.st.Current().MessageOf(seq)
-			c.Tell(SSHSaveHint(c.opts.SSH, c.st.User, room, seq, line.Fields))
+			c.Tell(sshSaveHint(c.opts.SSH, c.st.User, room, seq, line.Fields))
 		}
 		return true
 	case !c.CanQuery(""):
 		return c.refuse(noConnection)
 	}
+	progress := c.showProgress()
 	c.effects.Start(func(ctx context.Context) func() {
-		text, paths := SaveFiles(ctx, session, room, files, c.showProgress())
+		var results, paths []string
+		for _, seq := range files {
+			if path, err := filetransfer.Save(ctx, session, room, seq, progress); err != nil {
+				results = append(results, "not saved: "+err.Error())
+			} else {
+				results, paths = append(results, "saved as "+path), append(paths, path)
+			}
+		}
 		return func() {
 			c.st.Notice = ""
-			c.printIn(room, text)
+			c.printIn(room, strings.Join(results, "; "))
 			if len(paths) < len(files) {
 				c.emit(SaveFailed{})
 			}
@@ -126,23 +134,9 @@ func (c *core) showProgress() func(filetransfer.Progress) {
 	})
 }
 
-// SaveFiles downloads files, and describes the results. paths omits the downloads that have failed.
-func SaveFiles(ctx context.Context, s *client.Session, room string, seqs []uint64, progress func(filetransfer.Progress)) (text string, paths []string) {
-	var results []string
-	for _, seq := range seqs {
-		path, err := filetransfer.Save(ctx, s, room, seq, progress)
-		if err != nil {
-			results = append(results, "not saved: "+err.Error())
-			continue
-		}
-		results, paths = append(results, "saved as "+path), append(paths, path)
-	}
-	return strings.Join(results, "; "), paths
-}
-
-// SSHUploadHint returns the command with which an SSH user shares a file. gateway is the host, or host:port.
+// sshUploadHint returns the command with which an SSH user shares a file. gateway is the host, or host:port.
 // replyTo is the sequence number of the message that the file replies to, or 0.
-func SSHUploadHint(gateway, user, room string, replyTo uint64, inThread bool) string {
+func sshUploadHint(gateway, user, room string, replyTo uint64, inThread bool) string {
 	send := access.SSHCommand(gateway, user) + " send " + room
 	if replyTo != 0 {
 		send += fmt.Sprint(" --reply-to ", replyTo)
@@ -153,8 +147,8 @@ func SSHUploadHint(gateway, user, room string, replyTo uint64, inThread bool) st
 	return "to share a file, run this on your own machine: " + send + " --file NAME < FILE"
 }
 
-// SSHSaveHint returns the command with which an SSH user downloads the file of message seq, whose fields may be unknown.
-func SSHSaveHint(gateway, user, room string, seq uint64, fields comms.Fields) string {
+// sshSaveHint returns the command with which an SSH user downloads the file of message seq, whose fields may be unknown.
+func sshSaveHint(gateway, user, room string, seq uint64, fields comms.Fields) string {
 	// The sender chose the name, so it is not suggested: the shell would replace an existing file of that name.
 	target := fmt.Sprint("px-", seq)
 	if file, ok := fields.File(); ok && strings.Contains(file.Name, ".") {

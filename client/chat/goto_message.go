@@ -17,8 +17,8 @@ import (
 // historyFunc fetches a page of history.
 type historyFunc func(comms.History) (comms.HistoryPage, error)
 
-// WithPageTimeout returns a historyFunc that applies RequestTimeout to each page.
-func WithPageTimeout(ctx context.Context, history func(context.Context, comms.History) (comms.HistoryPage, error)) historyFunc {
+// withPageTimeout returns a historyFunc that applies RequestTimeout to each page.
+func withPageTimeout(ctx context.Context, history func(context.Context, comms.History) (comms.HistoryPage, error)) historyFunc {
 	return func(q comms.History) (comms.HistoryPage, error) {
 		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 		defer cancel()
@@ -73,7 +73,7 @@ func (c *commands) goTo(r *state.Room, target string) bool {
 		return true
 	}
 	c.effects.Start(func(ctx context.Context) func() {
-		history := WithPageTimeout(ctx, s.History)
+		history := withPageTimeout(ctx, s.History)
 		seq, err := FirstSince(history, room, day.UnixMilli(), r.Last)
 		if err == nil {
 			seq, err = firstInRoom(history, room, min(seq, r.Last))

@@ -12,7 +12,7 @@ import (
 // TestDateLookupHasATimeoutPerPage covers a slow network, where the many requests together exceed one timeout.
 func TestDateLookupHasATimeoutPerPage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		slow := WithPageTimeout(t.Context(), func(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
+		slow := withPageTimeout(t.Context(), func(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
 			select {
 			case <-time.After(RequestTimeout / 2):
 				return comms.HistoryPage{Records: []comms.Record{{Seq: q.From, Time: int64(q.From)}}}, nil

@@ -67,11 +67,11 @@ func loadMembers(ctx context.Context, s *client.Session, room string) ([]string,
 	return group.Members(room, roles.In(facts)), err
 }
 
-// FollowMembers loads a group's members into st if e shows that the user has joined it, or that a role has changed. For
+// followMembers loads a group's members if e shows that the user has joined it, or that a role has changed. For
 // any private room, it then makes findBots look again.
-func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.Session) {
-	room := state.RoomOf(e)
-	if !comms.IsPrivate(room) || st.Room(room) == nil {
+func (c *core) followMembers(e client.Event) {
+	s, room := c.session, state.RoomOf(e)
+	if !comms.IsPrivate(room) || c.st.Room(room) == nil {
 		return
 	}
 	_, joined := e.(client.Joined)
@@ -81,15 +81,15 @@ func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.
 	if !joined && !changesReaders {
 		return
 	}
-	*st = st.Update(room, func(r *state.Room) { r.Bots.Changes++ })
+	*c.st = c.st.Update(room, func(r *state.Room) { r.Bots.Changes++ })
 	if !group.HasName(room) {
 		return
 	}
-	effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
+	c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
 		members, err := loadMembers(ctx, s, room)
 		return func() {
-			if err == nil && st.Room(room) != nil {
-				*st = st.WithMembers(room, members)
+			if err == nil && c.st.Room(room) != nil {
+				*c.st = c.st.WithMembers(room, members)
 			}
 		}
 	})

@@ -113,7 +113,7 @@ func (q *Input) observeLink(e client.Event) {
 		q.rooms.personal = personalCutOff
 	case q.rooms.personal == personalCutOff:
 		q.rooms.personal = personalCatchingUp
-		q.queue.Queue(q.effects, q.session, link.Room, PageTimeout, nil, func(error) {
+		q.queue.queueChange(link.Room, PageTimeout, nil, func(error) {
 			if q.rooms.personal == personalCatchingUp {
 				q.rooms.personal = personalCurrent
 			}
@@ -140,7 +140,7 @@ func (c *Controller) IsCatchingUp() bool {
 
 // HasChanges reports whether an action or a change of a room has yet to end.
 func (c *Controller) HasChanges() bool {
-	return len(c.st.Pending.Actions()) > 0 || len(c.queue.then) > 0
+	return len(c.st.Pending.Actions()) > 0 || len(c.queue.changes) > 0
 }
 
 // Progress is how far the screen is behind the user's last keys.

@@ -217,10 +217,10 @@ func (c *Controller) handleJoinError(name string, err error) {
 		// Print the error in the room too. The status line notice expires, and nothing else would explain why the room
 		// is empty.
 		if name == c.st.Active {
-			c.printIn(name, c.forUser(RoomErrorText(c.st.Label(name), err))+c.keyHint("; ", "palette", "finds other rooms"))
+			c.printIn(name, c.forUser(roomErrorText(c.st.Label(name), err))+c.keyHint("; ", "palette", "finds other rooms"))
 		}
 	}
-	c.Fail("%s", c.forUser(RoomErrorText(c.st.Label(name), err)))
+	c.Fail("%s", c.forUser(roomErrorText(c.st.Label(name), err)))
 }
 
 // evict removes a room that the user cannot enter. failIfRoomChanged keeps what the user has written there.
@@ -270,8 +270,12 @@ func (c *commands) Leave(room string) {
 func (c *Controller) leaveRoom(room string) {
 	c.leaving = c.leaving.Without(room)
 	c.queue.HandOver(room)
-	var failure string
-	if *c.st, failure = LeaveRoom(c.effects.Ctx, c.session, *c.st, room); failure != "" {
-		c.Fail("%s", failure)
+	switch err := c.session.Leave(c.effects.Ctx, room); {
+	case errors.Is(err, client.ErrNotJoined):
+		c.Fail("%s", c.st.NotIn(room))
+	case err != nil:
+		c.Fail("%v", err)
+	default: // The next command may rejoin the room before the Left event arrives.
+		*c.st = c.st.Leave(room)
 	}
 }

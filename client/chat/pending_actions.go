@@ -29,16 +29,16 @@ func (c *Controller) step() {
 	}
 }
 
-// HasUnknownOutcome reports whether a request may have taken effect despite its error.
-func HasUnknownOutcome(err error) bool {
+// hasUnknownOutcome reports whether a request may have taken effect despite its error.
+func hasUnknownOutcome(err error) bool {
 	isUnanswered := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errUnanswered)
 	isInterrupted := errors.Is(err, client.ErrClosed) || errors.Is(err, context.Canceled)
 	return isUnanswered || isInterrupted || refusal.Code(err) == comms.CodeUnknownFate
 }
 
-// FailureText describes the failure of an action.
-func FailureText(a *pending.Action, err error) string {
-	if HasUnknownOutcome(err) {
+// failureText describes the failure of an action.
+func failureText(a *pending.Action, err error) string {
+	if hasUnknownOutcome(err) {
 		return "not confirmed: " + a.Input.Line + ": " + ErrorText(err)
 	}
 	return "not done: " + a.Input.Line + ": " + ErrorText(err)
@@ -47,7 +47,7 @@ func FailureText(a *pending.Action, err error) string {
 // keepFailure records the failure of an action in its room, because the next key clears the notice. If the line has the
 // user's text, or may succeed later, /retry gets it.
 func (c *core) keepFailure(a *pending.Action, err error) {
-	isUnanswered := HasUnknownOutcome(err)
+	isUnanswered := hasUnknownOutcome(err)
 	switch {
 	case c.opts.Browser: // The page keeps its own lines.
 	case isUnanswered, errors.Is(err, errStale), a.HasText(), a.Kind == pending.ActionDeletion:
@@ -55,7 +55,7 @@ func (c *core) keepFailure(a *pending.Action, err error) {
 		line.Unsure = isUnanswered && (a.Stage == pending.Transmitted || line.Unsure)
 		c.st.Pending.Keep(line)
 	case c.st.Room(a.Input.Room) != nil:
-		*c.st = c.st.AddNotice(a.Input.Room, FailureText(a, err))
+		*c.st = c.st.AddNotice(a.Input.Room, failureText(a, err))
 	}
 }
 
@@ -66,7 +66,7 @@ func (c *Controller) resumeChanges(room string) {
 	for _, one := range c.st.Pending.Take(isResumable) {
 		a := c.st.NewAction(room, one.Change, one.Line)
 		a.Input, a.Input.Change = one, comms.Fact{}
-		apply := ChangeFor(*c.st, room, a.Fact)
+		apply := changeFor(*c.st, room, a.Fact)
 		run := func(ctx context.Context) error {
 			page, err := s.History(ctx, comms.History{Room: room, From: a.Seq, Limit: 1})
 			if err != nil || len(page.Records) == 0 || page.Records[0].Time != one.Time { // A restore reuses numbers.

@@ -196,24 +196,24 @@ func (c *Controller) findTypedName() {
 	}
 }
 
-// ReportUnreached calls say if e is a message of the user with a mention that reaches nobody, or that misses
+// reportUnreached shows a notice if e is a message of the user with a mention that reaches nobody, or that misses
 // the user whose display name it has.
-func ReportUnreached(st *state.State, e client.Event, effects *Effects, s *client.Session, say func(format string, args ...any)) {
+func (c *core) reportUnreached(e client.Event) {
 	m, _ := e.(client.Message)
-	r := st.Room(m.Room)
+	r := c.st.Room(m.Room)
 	if !m.Mine || m.Kind != comms.KindMessage || r == nil || state.IsConversation(m.Room) {
 		return
 	}
-	isNote := slices.Equal(r.Group.Members, []string{st.User}) // It may be the text of a scheduled message.
+	isNote := slices.Equal(r.Group.Members, []string{c.st.User}) // It may be the text of a scheduled message.
 	if _, hasFile := m.Fields.File(); hasFile || isNote {
 		return
 	}
 	if comms.MentionsEveryone(m.Content) && !m.Fields.Everyone() && !r.IsDirect() {
-		say("@channel was sent as text, and notifies nobody")
+		c.Say("@channel was sent as text, and notifies nobody")
 	}
 	_, text, _ := m.Answer()
 	absent := slices.DeleteFunc(textformat.AtNames(text), func(name string) bool {
-		return name == st.User || r.Users.Has(name) || textformat.MeansRoom(name)
+		return name == c.st.User || r.Users.Has(name) || textformat.MeansRoom(name)
 	})
 	written := command.WrittenNames(text)
 	if len(absent)+len(written) == 0 {
@@ -221,15 +221,15 @@ func ReportUnreached(st *state.State, e client.Event, effects *Effects, s *clien
 	}
 	slices.Sort(absent)
 	absent = slices.Compact(absent)
-	atSending := *st
-	effects.Request(func(ctx context.Context) func() {
+	s, atSending := c.session, *c.st
+	c.effects.Request(func(ctx context.Context) func() {
 		notice := describeMissed(ctx, s, atSending, text, written)
 		if notice == "" && len(absent) > 0 {
 			notice = describeUnreached(ctx, s, atSending.Profiles, m.Room, absent[:min(len(absent), atname.Max)])
 		}
 		return func() {
 			if notice != "" {
-				say("%s", notice)
+				c.Say("%s", notice)
 			}
 		}
 	})
@@ -249,29 +249,30 @@ func describeMissed(ctx context.Context, s *client.Session, st state.State, text
 	return fmt.Sprintf("%s was not notified; write @%s", strings.TrimLeft(name, "@＠"), strings.Join(users[:min(len(users), 3)], " or @"))
 }
 
-// ReportBlocked calls say if e is the user's first message in the active direct conversation or group since the
+// reportBlocked shows a notice if e is the user's first message in the active direct conversation or group since the
 // client started, and a recipient cannot read it. A conversation with a bot is checked at each message, because its user
 // awaits an immediate answer.
-func ReportBlocked(st *state.State, e client.Event, effects *Effects, s *client.Session, say func(format string, args ...any)) {
+func (c *core) reportBlocked(e client.Event) {
 	m, is := e.(client.Message)
-	if !is || !m.Mine || m.Room != st.Active {
+	if !is || !m.Mine || m.Room != c.st.Active {
 		return
 	}
-	r := st.Room(m.Room)
+	r := c.st.Room(m.Room)
 	if r == nil || !(state.Line{Record: m.Record}).IsMessage() {
 		return
 	}
-	recipients := st.Recipients(m.Room)
+	recipients := c.st.Recipients(m.Room)
 	isWithBot := len(recipients) == 1 && len(r.Bots.Notices) > 0
 	if recipients == nil || (r.RecipientsChecked && !isWithBot) {
 		return
 	}
-	*st = st.Update(m.Room, func(r *state.Room) { r.RecipientsChecked = true })
-	effects.Request(func(ctx context.Context) func() {
+	*c.st = c.st.Update(m.Room, func(r *state.Room) { r.RecipientsChecked = true })
+	s := c.session
+	c.effects.Request(func(ctx context.Context) func() {
 		warning := people.WarnIfUnreachable(ctx, s, m.Room, recipients)
 		return func() {
 			if warning != "" {
-				say("%s", warning)
+				c.Say("%s", warning)
 			}
 		}
 	})

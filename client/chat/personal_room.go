@@ -12,15 +12,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Follow passes an event to f, and applies a changed account setting to st.
-func Follow(f *follow.Follower, st *state.State, e client.Event) follow.Steps {
-	steps := f.Apply(state.RoomOf(e), e, st)
-	if steps.Fact.Key != "" {
-		*st = st.WithReceivedFact(steps.Fact)
-	}
-	return steps
-}
-
 // ReportIdle sends an idle report if one is due. idle is the time since the user's last input.
 func ReportIdle(f *follow.Follower, idle time.Duration, effects *Effects, s *client.Session) {
 	if away, isDue := f.BeginIdleReport(idle); isDue {
@@ -31,21 +22,22 @@ func ReportIdle(f *follow.Follower, idle time.Duration, effects *Effects, s *cli
 	}
 }
 
-// InviteIfAbsent invites the recipient to a direct conversation if e is a message that this user sent there, and the
+// inviteIfAbsent invites the recipient to a direct conversation if e is a message that this user sent there, and the
 // recipient is not present.
-func InviteIfAbsent(f *follow.Follower, st state.State, e client.Event, effects *Effects, s *client.Session) {
-	if user, room := st.UserToInvite(e), state.RoomOf(e); user != "" && f.BeginInvitation(room) {
-		effects.Request(func(ctx context.Context) func() {
+func (c *Controller) inviteIfAbsent(e client.Event) {
+	s, user, room := c.session, c.st.UserToInvite(e), state.RoomOf(e)
+	if user != "" && c.follower.BeginInvitation(room) {
+		c.effects.Request(func(ctx context.Context) func() {
 			err := s.Invite(ctx, user, room)
-			return func() { f.EndInvitation(room, err) }
+			return func() { c.follower.EndInvitation(room, err) }
 		})
 	}
 }
 
-// ShareJoined records a joined private room in the personal room, so that the user's other clients join it too.
-func ShareJoined(personal state.Personal, room string, effects *Effects, s *client.Session) {
-	if comms.IsPrivate(room) && !personal.IsIn(room) {
-		setPersonalFacts(personal, []comms.Fact{{Key: comms.FactRoom + room, Value: "yes"}}, effects, s)
+// shareJoined records a joined private room in the personal room, so that the user's other clients join it too.
+func (c *core) shareJoined(room string) {
+	if comms.IsPrivate(room) && !c.st.Personal.IsIn(room) {
+		setPersonalFacts(c.st.Personal, []comms.Fact{{Key: comms.FactRoom + room, Value: "yes"}}, c.effects, c.session)
 	}
 }
 
@@ -71,13 +63,13 @@ func setPersonalFacts(personal state.Personal, changes []comms.Fact, effects *Ef
 	})
 }
 
-// ReportIgnored shows a notice if an account setting (fact) adds a user to the ignore list or removes one.
-func ReportIgnored(st state.State, fact comms.Fact, say func(format string, args ...any)) {
+// reportIgnored shows a notice if an account setting (fact) adds a user to the ignore list or removes one.
+func (c *core) reportIgnored(fact comms.Fact) {
 	switch user, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored); {
 	case ignores && fact.Value != "":
-		say("ignoring %s; %s", user, st.Advice("/unignore "+user+" undoes this", "you can undo this in Settings"))
+		c.Say("ignoring %s; %s", user, c.st.Advice("/unignore "+user+" undoes this", "you can undo this in Settings"))
 	case ignores:
-		say("no longer ignoring %s", user)
+		c.Say("no longer ignoring %s", user)
 	}
 }
 
@@ -89,5 +81,5 @@ func AccountRequiredText(claim string) string {
 	return AccountRequired + "register with " + claim
 }
 
-// PushFailureText turns a failure that a shard has reported into a sentence for the user.
-func PushFailureText(failure string) string { return "Your " + textio.OneLine(failure) + "." }
+// pushFailureText turns a failure that a shard has reported into a sentence for the user.
+func pushFailureText(failure string) string { return "Your " + textio.OneLine(failure) + "." }

@@ -127,7 +127,7 @@ func (c *Controller) joinPrivateRooms() {
 		case out && !c.st.Personal.IsIn(r.Name):
 			*c.st = c.st.Leave(r.Name)
 		case r.Joined: // joined while the account's room list was still loading
-			ShareJoined(c.st.Personal, r.Name, c.effects, c.session)
+			c.shareJoined(r.Name)
 		case c.joinsAtLogin(r):
 			c.join(r.Name)
 		}
@@ -137,7 +137,10 @@ func (c *Controller) joinPrivateRooms() {
 // applyPersonalRoomEvent handles an event of the user's personal room. It returns false for other events.
 func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	before := c.st.Personal
-	steps := Follow(&c.follower, c.st, e)
+	steps := c.follower.Apply(state.RoomOf(e), e, c.st)
+	if steps.Fact.Key != "" {
+		*c.st = c.st.WithReceivedFact(steps.Fact)
+	}
 	if !steps.IsPersonal {
 		return false
 	}
@@ -180,7 +183,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	c.applyPreference(fact)
 	c.search.applyRecord(m)
 	c.mergeSavedState(fact)
-	ReportIgnored(*c.st, fact, c.Say)
+	c.reportIgnored(fact)
 	if m.User != c.st.User && fact.Value != "" {
 		sender, text := m.User+c.st.Profiles.Get(m.User).ExternalMark(), "sent you a direct message"
 		if room := fact.PrivateRoom(); group.HasName(room) {

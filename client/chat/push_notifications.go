@@ -31,7 +31,7 @@ func (c *commands) Phone(args string) bool {
 		c.printResult(func(ctx context.Context) (string, error) {
 			phone, err := s.Phone(ctx)
 			if failure != "" {
-				return describePush(phone) + " " + PushFailureText(failure), err
+				return describePush(phone) + " " + pushFailureText(failure), err
 			}
 			return describePush(phone), err
 		})
@@ -64,10 +64,10 @@ func (c *Controller) handlePushFailure(told client.FactTold) {
 	switch c.pushFailure = told.Fact.Value; {
 	case c.pushFailure == "":
 	case c.st.Current().Joined:
-		c.Tell(PushFailureText(c.pushFailure))
+		c.Tell(pushFailureText(c.pushFailure))
 	default:
 		// Until the room is joined, a printed line would end up above its history, so use the status line.
-		c.Fail("%s", PushFailureText(c.pushFailure))
+		c.Fail("%s", pushFailureText(c.pushFailure))
 	}
 }
 

@@ -39,7 +39,7 @@ func (c *commands) Create(room comms.Room) bool {
 	}
 	s, report := c.session, c.postpone()
 	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() { // long enough for a failover
-		err := CreateRoom(ctx, s, room)
+		err := createRoom(ctx, s, room)
 		return func() {
 			switch {
 			case errors.Is(err, client.ErrRoomExists):
@@ -73,7 +73,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	if fact.Key == comms.FactClosed || leaves {
 		c.givingUp = room
 	}
-	setFact := ChangeFor(*c.st, room, fact)
+	setFact := changeFor(*c.st, room, fact)
 	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
 	action := c.State().NewAction(room, fact, cmp.Or(commandFor(fact), c.typed))
@@ -87,7 +87,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			err = setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		}
 		if err == nil {
-			notice = ChangeNotice(ctx, s, room, fact)
+			notice = changeNotice(ctx, s, room, fact)
 		}
 		return err
 	}
@@ -198,7 +198,7 @@ func (c *commands) queryThen(opts command.QueryOptions, request command.Request,
 			finish(err)
 		}})
 	case opts.Changes != "":
-		c.queue.Queue(c.effects, s, opts.Changes, timeout, run, finish)
+		c.queue.queueChange(opts.Changes, timeout, run, finish)
 	default:
 		c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 			err := run(ctx)

@@ -260,7 +260,7 @@ func (s *Search) scopeText() string {
 		return named
 	}
 	if m := s.matches; m.scope != InRoom || m.Public {
-		return YourRooms(*s.core.st, m.Search)
+		return yourRooms(*s.core.st, m.Search)
 	} else if len(m.Rooms) == 1 {
 		return s.core.st.Label(m.Rooms[0])
 	}

@@ -12,24 +12,24 @@ import (
 // maxSearchedShards is how many shards a search asks at once.
 const maxSearchedShards = 4
 
-// SearchRound is a set of concurrent requests, each for another shard.
-type SearchRound struct {
+// searchRound is a set of concurrent requests, each for another shard.
+type searchRound struct {
 	Parts []*state.SearchPart // one for each request
 
 	search   *state.Search
 	answered map[string]bool // the rooms whose pages were taken
 }
 
-// NewSearchRound returns a round that asks the shard of first, and other shards that are known to respond.
-func NewSearchRound(st state.State, search *state.Search, first *state.SearchPart, since int64, timedOut TimedOutShards) *SearchRound {
-	round := &SearchRound{Parts: []*state.SearchPart{first}, search: search, answered: map[string]bool{}}
+// newSearchRound returns a round that asks the shard of first, and other shards that are known to respond.
+func newSearchRound(st state.State, search *state.Search, first *state.SearchPart, since int64, timedOut TimedOutShards) *searchRound {
+	round := &searchRound{Parts: []*state.SearchPart{first}, search: search, answered: map[string]bool{}}
 	isKnown := func(shard string) bool { return shard != "" && shard != shardOfUnjoinedRooms }
-	shards := []string{ShardOf(st, first.Room)}
+	shards := []string{shardOf(st, first.Room)}
 	if !isKnown(shards[0]) { // It may be any of the others, and a shard runs one search of a user at a time.
 		return round
 	}
 	for _, part := range search.Companions(first) {
-		shard := ShardOf(st, part.Room)
+		shard := shardOf(st, part.Room)
 		responds := isKnown(shard) && timedOut[shard] == "" && st.IsReachable(part.Room)
 		if responds && part.Back >= since && len(shards) < maxSearchedShards && !slices.Contains(shards, shard) {
 			shards, round.Parts = append(shards, shard), append(round.Parts, part)
@@ -40,7 +40,7 @@ func NewSearchRound(st state.State, search *state.Search, first *state.SearchPar
 
 // Take adds a response to the results. If rooms have moved, two responses may cover the same room. It then drops the
 // second, whose other rooms the next round searches.
-func (r *SearchRound) Take(part *state.SearchPart, page comms.SearchPage) {
+func (r *searchRound) Take(part *state.SearchPart, page comms.SearchPage) {
 	rooms := []string{part.Room}
 	for _, also := range page.Also {
 		rooms = append(rooms, also.Room)

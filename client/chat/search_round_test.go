@@ -30,7 +30,7 @@ func TestSearchAsksAFewShardsAtOnce(t *testing.T) {
 	} {
 		st, search := searchOnShards(strings.Split(shards, ",")...)
 		var rooms []string
-		for _, part := range NewSearchRound(st, search, search.Next(), 0, TimedOutShards{"silent": "timeout"}).Parts {
+		for _, part := range newSearchRound(st, search, search.Next(), 0, TimedOutShards{"silent": "timeout"}).Parts {
 			rooms = append(rooms, part.Room)
 		}
 		if got := strings.Join(rooms, " "); got != want {
@@ -41,7 +41,7 @@ func TestSearchAsksAFewShardsAtOnce(t *testing.T) {
 
 func TestSearchListsAMatchOnceIfItsRoomHasMoved(t *testing.T) {
 	st, search := searchOnShards("a", "b")
-	round := NewSearchRound(st, search, search.Next(), 0, nil)
+	round := newSearchRound(st, search, search.Next(), 0, nil)
 	pageOf := func(room string, also ...comms.SearchPage) comms.SearchPage {
 		match := comms.Record{Kind: comms.KindMessage, Seq: 2, User: "bob", Content: "tea"}
 		return comms.SearchPage{Room: room, From: 1, Records: []comms.Record{match}, Also: also}

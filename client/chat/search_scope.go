@@ -78,8 +78,8 @@ func ResolveAuthor(ctx context.Context, s *client.Session, st state.State, query
 	return st.ResolveAuthor(query)
 }
 
-// YourRooms returns the phrase for the scope of a search in all rooms that the user has joined, and perhaps in others.
-func YourRooms(st state.State, search *state.Search) string {
+// yourRooms returns the phrase for the scope of a search in all rooms that the user has joined, and perhaps in others.
+func yourRooms(st state.State, search *state.Search) string {
 	own := len(search.Rooms)
 	if search.Public {
 		own = len(slices.DeleteFunc(st.InRooms(), func(room string) bool { return !slices.Contains(search.Rooms, room) }))

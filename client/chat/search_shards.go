@@ -46,7 +46,7 @@ func (s *Search) findLoaded(timeout time.Duration) (more bool) {
 
 // requestMatches requests older matches from a room's shard and a few others, in all the rooms that they serve.
 func (s *Search) requestMatches(part *state.SearchPart) {
-	session, m, timeout, shard := s.core.session, s.matches, RequestTimeout, ShardOf(*s.core.st, part.Room)
+	session, m, timeout, shard := s.core.session, s.matches, RequestTimeout, shardOf(*s.core.st, part.Room)
 	failed := m.timedOut[shard]
 	if !s.core.CanQuery(part.Room) {
 		failed = "no connection"
@@ -62,7 +62,7 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 	ctx, stop := context.WithTimeout(s.core.effects.Ctx, timeout)
 	m.cancel = stop
 	asked, rest := *s.core.st, m.delay
-	round := NewSearchRound(asked, m.Search, part, m.since, m.timedOut)
+	round := newSearchRound(asked, m.Search, part, m.since, m.timedOut)
 	pending := len(round.Parts)
 	for _, part := range round.Parts {
 		question := m.Request(part, SearchPage, m.since)
@@ -81,7 +81,7 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 					m.cancel, m.delay = nil, m.PauseAfter(took)
 				}
 				if err != nil {
-					m.timedOut.RecordFailure(m.Search, part.Room, ShardOf(asked, part.Room), err)
+					m.timedOut.RecordFailure(m.Search, part.Room, shardOf(asked, part.Room), err)
 				} else if s.matches == m {
 					s.keepingSelection(func() { round.Take(part, s.core.st.PageUpToDate(asked, part.Room, page)) })
 				}
@@ -119,8 +119,8 @@ type TimedOutShards map[string]string
 // The rooms that the user has not joined count as one shard, because there may be too many to wait for each.
 const shardOfUnjoinedRooms = "(not joined)"
 
-// ShardOf returns the name of the shard that serves a room, "" if it is not known.
-func ShardOf(st state.State, room string) string {
+// shardOf returns the name of the shard that serves a room, "" if it is not known.
+func shardOf(st state.State, room string) string {
 	if r := st.Room(room); r != nil && r.Place > 0 {
 		return r.Link.Shard
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
@@ -26,18 +25,19 @@ type problemChecks struct {
 	shownAt time.Time
 }
 
-// Update asks for the server's problems if that is due. Call it often from the event loop, which also runs tell.
-func (p *problemChecks) Update(now time.Time, effects *Effects, s *client.Session, tell func(notice string)) {
-	if now.Before(p.next) || !s.Own() || s.Server().External {
+// checkServerProblems asks for the server's problems if that is due.
+func (c *Controller) checkServerProblems() {
+	s, p, now := c.session, &c.problems, c.opts.Now()
+	if s == nil || !c.st.Current().Joined || now.Before(p.next) || !s.Own() || s.Server().External {
 		return
 	}
 	if p.next.IsZero() {
 		p.next = now.Add(firstProblemCheck)
-		effects.After(firstProblemCheck, func() {}) // wakes the event loop
+		c.effects.After(firstProblemCheck, func() {}) // wakes the event loop
 		return
 	}
 	p.next = now.Add(problemCheckEvery)
-	effects.Request(func(ctx context.Context) func() {
+	c.effects.Request(func(ctx context.Context) func() {
 		var report comms.StatusReport
 		if is, _ := IsOperator(ctx, s); is { // After an error, the next check asks again.
 			report, _ = s.Status(ctx)
@@ -45,22 +45,10 @@ func (p *problemChecks) Update(now time.Time, effects *Effects, s *client.Sessio
 		notice := strings.Join(serverProblems(report, now), "; ")
 		return func() {
 			isNew := notice != p.shown || now.Sub(p.shownAt) >= problemReminder
-			if notice != "" && isNew {
+			if notice != "" && isNew && c.session == s {
 				p.shown, p.shownAt = notice, now
-				tell("The server needs attention: " + notice + ". Only operators see this notice.")
+				c.Tell("The server needs attention: " + notice + ". Only operators see this notice.")
 			}
-		}
-	})
-}
-
-func (c *Controller) checkServerProblems() {
-	s := c.session
-	if s == nil || !c.st.Current().Joined {
-		return
-	}
-	c.problems.Update(c.opts.Now(), c.effects, s, func(notice string) {
-		if c.session == s {
-			c.Tell(notice)
 		}
 	})
 }

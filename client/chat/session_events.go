@@ -45,15 +45,15 @@ func (c *Controller) Apply(e client.Event) {
 	}
 	before := *c.st
 	*c.st = c.st.Apply(e)
-	InviteIfAbsent(&c.follower, *c.st, e, c.effects, c.session)
-	FollowMembers(c.st, e, c.effects, c.session)
+	c.inviteIfAbsent(e)
+	c.followMembers(e)
 	c.applyTyping(e)
 	c.links.apply(e)
 	c.listed.apply(e)
 	c.remindOfSignOn(before.SignOnReminder())
 	if !c.opts.Unattended {
-		ReportUnreached(c.st, e, c.effects, c.session, c.Say)
-		ReportBlocked(c.st, e, c.effects, c.session, c.Say)
+		c.reportUnreached(e)
+		c.reportBlocked(e)
 	}
 	switch e := e.(type) {
 	case client.Message:
@@ -115,7 +115,7 @@ func (c *Controller) Apply(e client.Event) {
 		c.resumeScheduling(e.Room)
 		c.queue.Step()
 		c.trimConversations(e.Room)
-		ShareJoined(c.st.Personal, e.Room, c.effects, c.session)
+		c.shareJoined(e.Room)
 		c.shareMembership(e.Room)
 		c.search.addJoinedRoom(e.Room)
 		c.history.loadAtJoin(e.Room)

@@ -19,8 +19,10 @@ func TestTimeZoneValues(t *testing.T) {
 		"Mars/Olympus": false, "Europe": false, "Local": false, "localtime": false, "/etc/localtime": false, "../UTC": false,
 		"Europe/Berlin now": false, strings.Repeat("A", 65): false,
 	} {
-		if _, err := ZoneFact(value); (err == nil) != valid {
-			t.Errorf("%q: got %v, want valid=%v", value, err, valid)
+		a := newFrontEnd(t, chatState())
+		(&commands{Controller: a.Controller}).Set("timezone " + value)
+		if isRejected := strings.Contains(a.st.Notice, "unknown time zone"); isRejected == valid {
+			t.Errorf("%q: got %q, want valid=%v", value, a.st.Notice, valid)
 		}
 	}
 }
@@ -74,7 +76,7 @@ func TestZoneIsNeverGuessed(t *testing.T) {
 			t.Setenv("TZ", c.tz)
 			a, _ := newOfflineFrontEnd(t, "general", "")
 			a.opts.Remote, a.opts.TZ = c.isRemote, c.tz
-			a.zones = zoneCache{system: NewSystemZone()}
+			a.zones = zoneCache{system: newSystemZone()}
 			a.st = a.st.WithFact(comms.Fact{Key: comms.FactTimeZone, Value: c.account})
 			if got := a.Location() != timetext.UnknownZone(); got != c.isKnown {
 				t.Errorf("the zone is known: got %v, want %v", got, c.isKnown)

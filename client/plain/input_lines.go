@@ -29,7 +29,7 @@ type lineInput struct {
 
 	task      *chat.Task       // the requests of the last line, or of the start
 	timeout   <-chan time.Time // ends an interactive user's wait for that task; nil in a script
-	isOverdue bool             // the timeout has passed
+	isOverdue bool             // the wait has ended without a result
 	hasBegun  bool             // the start has finished
 
 	firstChange uint64 // see noteChange

@@ -570,3 +570,22 @@ func TestPlainHoldsTextAfterAMistypedJoin(t *testing.T) {
 		}
 	})
 }
+
+// The account may have another zone than the device.
+func TestScriptRejectsATimeOfDayIfItCannotLoadTheZone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go")
+		f.Override = func(c comms.Command) comms.Event {
+			if q, is := c.(comms.ListFacts); is {
+				return comms.Error{Room: q.Room, Tag: q.Tag, Code: comms.CodeNotAllowed, Message: "not now"}
+			}
+			return nil
+		}
+		p, out := startClient(t, f, Options{Session: accountSession(t, f), Room: "go", Script: true, TZ: "UTC"})
+		p.input.held = []string{"/schedule 9am: hello"}
+		p.settle()
+		if !p.failed || !strings.Contains(out.String(), "time zone is unknown") {
+			t.Errorf("failed is %t, and the output is %q", p.failed, out)
+		}
+	})
+}

@@ -41,6 +41,9 @@ func (p *lineClient) printUnsent() {
 		isChange := parsed.ChangesMessage() || parsed.Command == "title"
 		losesText := err == nil && parsed.HasText() && !isChange
 		p.failed = p.failed || (p.Script && losesText)
+		if one.For == p.st.Label("") { // An external user had no room.
+			one.For = "any room"
+		}
 		p.say("%s", one)
 	}
 	p.st.Pending.Discard()
@@ -48,7 +51,8 @@ func (p *lineClient) printUnsent() {
 		for _, l := range r.Waiting {
 			if l.Mark == state.Failed && !p.announced.rejected[l.ID+l.Text()] {
 				p.announced.rejected[l.ID+l.Text()], p.failed = true, true
-				p.say("%s (%s)", pending.NotSent{For: p.st.Label(r.Name), Line: l.Text(), Unsure: l.Unsure}, l.Reason)
+				failure := pending.NotSent{For: p.st.Label(r.Name), Line: l.Reason, Unsure: l.Unsure}
+				p.say("%s; the text was: %s", failure, l.Text())
 			}
 		}
 	}

@@ -23,7 +23,7 @@ import (
 type scriptState struct {
 	running     string // the line whose outcome checkScriptLine has yet to check
 	hasSettings bool   // see loadSettings
-	askedAt     int    // the number of the last line for which loadSettings has run
+	hasAsked    bool   // loadSettings has run for the next line
 }
 
 // startScript treats an explicit initial room like a /join. An external user's rooms are listed, because the script can
@@ -55,9 +55,9 @@ func (p *lineClient) prepareScriptLine(line string) (isReady bool) {
 	parsed, _ := syntax.Parse(line)
 	usesSettings := []string{"admin", "device", "dnd", "files", "find", "goto", "invite-code", "mentions", "profile",
 		"replies", "schedule", "search", "set", "status", "whois"}
-	lacksSettings := p.Session.Own() && !p.script.hasSettings && p.script.askedAt != p.input.number
+	lacksSettings := p.Session.Own() && !p.script.hasSettings && !p.script.hasAsked
 	if lacksSettings && slices.Contains(usesSettings, parsed.Command) {
-		p.script.askedAt = p.input.number
+		p.script.hasAsked = true
 		p.run(p.loadSettings)
 		return false
 	}
@@ -90,7 +90,7 @@ func (p *lineClient) loadSettings() {
 
 // enterScriptLine passes a line to the controller without resolving it, so that no question arises.
 func (p *lineClient) enterScriptLine(line string) {
-	p.script.running, p.st.Notice = line, ""
+	p.script.running, p.script.hasAsked, p.st.Notice = line, false, ""
 	intent := pending.Intent{Typed: line, Line: line, Opens: command.Opens(line)}
 	parsed, err := syntax.Parse(line)
 	switch {
@@ -99,7 +99,13 @@ func (p *lineClient) enterScriptLine(line string) {
 	case parsed.Command == "leave": // A script cannot confirm the loss of a membership.
 		intent.Line = command.AsClose(parsed)
 	}
-	if !p.chat.Input().Enter(intent, lineViews{p}) && err == nil && parsed.HasText() {
+	if p.chat.Input().Enter(intent, lineViews{p}) {
+		return
+	}
+	if p.st.IsWithoutRoom() {
+		p.stopScript(p.st.Notice)
+	}
+	if err == nil && parsed.HasText() {
 		p.failed = true
 		p.printNotices()
 		p.say("line %d of the input was not sent", p.input.number)
@@ -115,11 +121,10 @@ func (p *lineClient) checkScriptLine() {
 	line := p.script.running
 	p.script.running = ""
 	hasFailed := p.st.Pending.Destination().Phase() == pending.PhaseFailed
-	hasNotOpened := leadsElsewhere(line) && (hasFailed || !p.st.Current().In())
-	if hasNotOpened || (hasFailed && p.st.IsWithoutRoom()) {
+	if leadsElsewhere(line) && (hasFailed || !p.st.Current().In()) {
 		p.stopScript(cmp.Or(p.st.Notice, "the room did not open"))
-	} else if hasFailed {
-		p.chat.Input().Return()
+	} else {
+		p.chat.Input().Cancel()
 	}
 }
 

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"slices"
 	"testing"
 
 	"positivity-exchange/comms"
@@ -49,26 +48,6 @@ func TestUnreadMarkLastsUntilItsReplyIsDisplayed(t *testing.T) {
 	}
 	if fact, isNew := s.ShownInThread([]uint64{2}).UnreadMarkFact(); !isNew || fact.Value != "" {
 		t.Errorf("after reading the thread: %v, %t", fact, isNew)
-	}
-}
-
-func TestStoredUnreadUsesTheNewestPosition(t *testing.T) {
-	facts := []comms.Fact{{Key: "joined.go", Value: "1:0"}, {Key: comms.FactRead, Value: "go:5"}}
-	marked := append(slices.Clone(facts), comms.Fact{Key: comms.FactUnread + "go", Value: "2"})
-	told := comms.Marks{"go": {Read: 7}}
-	for name, c := range map[string]struct {
-		facts []comms.Fact
-		told  comms.Marks
-		want  uint64
-	}{
-		"stored":           {facts, nil, 6},
-		"told":             {facts, told, 8},
-		"marked as unread": {marked, told, 3},
-	} {
-		q := State{User: "ada"}.WithPersonal(c.facts).StoredUnread(c.told, nil)
-		if got := q.Rooms[0].Ranges.First(); got != c.want {
-			t.Errorf("%s: asks from #%d, want #%d", name, got, c.want)
-		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // Users type the name that they see, which may be a room's name, its title or a private room's short name. This file has
@@ -100,7 +101,7 @@ func (s State) MatchRooms(typed string) []*Room {
 	return nil
 }
 
-// IsOwn reports whether the user has joined a room. Line mode opens only some of those that the account lists. A private
+// IsOwn reports whether the user has joined a room. A public room that the account lists counts too. A private
 // room counts while it is being joined, or the faster of two namesakes would win.
 func (s State) IsOwn(r *Room) bool {
 	if comms.IsPrivate(r.Name) {
@@ -111,7 +112,7 @@ func (s State) IsOwn(r *Room) bool {
 
 // LacksOwnRooms reports whether the account lists a public room that the state does not have.
 func (s State) LacksOwnRooms() bool {
-	for name := range s.Personal.ListedRooms() {
+	for name := range roomlist.Rooms(s.Personal.Facts()) {
 		if !comms.IsPrivate(name) && s.Room(name) == nil {
 			return true
 		}

@@ -186,7 +186,7 @@ func TestLineModePrintsARejectedMessage(t *testing.T) {
 	inLineOffice(t, func(t *testing.T, o *lineOffice) {
 		o.must(o.sessions["bob"].SetFact(t.Context(), "tea", comms.Fact{Key: comms.FactRole + "ada", Value: comms.RoleMuted}))
 		o.start()
-		o.expect(o.enter("/join tea", "my text"), "* not sent to #tea: my text (", "muted")
+		o.expect(o.enter("/join tea", "my text"), "* not sent to #tea: ", "muted", "; the text was: my text\n")
 		o.expect(o.enter("/join team", "/schedule 9am", "its text"), "* not sent to a room: its text\n")
 	})
 }

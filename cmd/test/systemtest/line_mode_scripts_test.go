@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -81,7 +82,9 @@ func pipedCases() []pipedCase {
 	}
 }
 
-// TestPipedLineMode runs the binary that the variable LINE_MODE_BINARY names, if that is set.
+// lineModeBinary returns the client under test. The variable LINE_MODE_BINARY selects another, such as a release.
+func lineModeBinary() string { return cmp.Or(os.Getenv("LINE_MODE_BINARY"), pxBinary()) }
+
 func TestPipedLineMode(t *testing.T) {
 	t.Parallel()
 	c := startTeam(t, t.TempDir(), []string{"s1"})
@@ -91,10 +94,6 @@ func TestPipedLineMode(t *testing.T) {
 	}
 	for _, s := range c.users {
 		drainEvents(s)
-	}
-	binary := os.Getenv("LINE_MODE_BINARY")
-	if binary == "" {
-		binary = pxBinary()
 	}
 	home := t.TempDir()
 	code, err := c.users["ada"].NewDeviceCode(t.Context())
@@ -110,7 +109,7 @@ func TestPipedLineMode(t *testing.T) {
 			if room == "" {
 				room = rooms[0]
 			}
-			cmd := exec.Command(binary, "client", "--router", c.router, "--user", "ada", "--room", room)
+			cmd := exec.Command(lineModeBinary(), "client", "--router", c.router, "--user", "ada", "--room", room)
 			cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home, "XDG_CONFIG_HOME="+home, "TZ=UTC")
 			cmd.Stdin = strings.NewReader(names.Replace(want.input) + "\n")
 			out, errs, status := runCommand(cmd)
@@ -198,4 +197,39 @@ func messageLines(output string) string {
 	})
 	slices.SortStableFunc(lines, func(a, b string) int { return strings.Compare(strings.Fields(a)[0], strings.Fields(b)[0]) })
 	return strings.Join(lines, "|")
+}
+
+// An external user has no public rooms, so a script names a private room by its title.
+func TestPipedLineModeOfAnExternalUser(t *testing.T) {
+	t.Parallel()
+	c := startBoard(t)
+	meg := registerUsers(t, c.router, "meg")["meg"]
+	drainEvents(meg)
+	c.addToBoard("meg")
+	c.must(meg.SetFact(t.Context(), comms.PersonalRoom("meg"), comms.Fact{Key: comms.FactRoom + boardRoom, Value: "yes"}))
+	device := linkDeviceThatMayFail(t, lineModeBinary(), c.router, meg)
+	c.admin("access", "private")
+	c.admin("user", "demote", "meg")
+	run := func(input string, flags ...string) (string, error) {
+		return device(input, append([]string{"client", "--router", c.router, "--user", "meg"}, flags...)...)
+	}
+	await(t, "the demotion", func() bool {
+		_, err := run("/join general\n")
+		return err != nil
+	})
+	for _, step := range []struct {
+		input, room, want string
+		fails             bool
+	}{
+		{input: "one\n", room: "board", want: "#board meg: one\n"},
+		{input: "/join board\ntwo\n", want: "#board meg: two\n"},
+		{input: "/mentions\n", want: "0 found in your only room"},
+		{input: "lost\n/join board\nlost\n", fails: true},
+		{input: "lost\n", room: "general", fails: true},
+	} {
+		out, err := run(step.input, "--room", step.room)
+		if (err != nil) != step.fails || !strings.Contains(out, step.want) || strings.Contains(out, "meg: lost") {
+			t.Errorf("%+v: ended with %v:\n%s", step, err, out)
+		}
+	}
 }

@@ -115,7 +115,7 @@ func TestLineModeReportsAWaitingMessageAfterABan(t *testing.T) {
 		u.enter("my text")
 		d.set(inHall, comms.FactRole+randomUserName, comms.RoleBanned)
 		time.Sleep(2 * slowModePause)
-		if output := u.interrupt(); strings.Count(output, "not sent to #hall: my text") != 1 {
+		if output := u.interrupt(); strings.Count(output, "; the text was: my text") != 1 {
 			t.Errorf("the output does not report the message once:\n%s", output)
 		}
 	})
