@@ -48,8 +48,10 @@ func (p *lineClient) printDestination() {
 func (p *lineClient) printNoRoom(failure *pending.Destination) {
 	last := &p.announced
 	isNew := !last.isRoomless || (failure != nil && failure != last.failure)
-	hasLeft := failure == nil && p.st.Current().Parted // The controller tells the user how to continue.
-	mayRecover := !p.input.hasBegun                    // The controller may yet find a private room with the missing room's name.
+	// After /part, the controller tells the user how to continue.
+	hasLeft := failure == nil && p.st.Current().Parted
+	// At the start, the controller may yet find a private room with the missing room's name.
+	mayRecover := !p.input.hasBegun
 	if isNew && !hasLeft && !mayRecover && !p.ended {
 		last.room, last.isRoomless, last.failure = "", true, failure
 		p.say("%s", p.chooseRoomHint())
@@ -102,7 +104,8 @@ func (p *lineClient) announceExternals() {
 	st := p.st
 	st.Profiles = cmp.Or(st.Profiles, &p.unprintedProfiles)
 	if readers := st.Current().Readers; readers != nil && st.Server.Private {
-		p.loadProfiles(st.Profiles, readers.With(st.Current().Returning...)...)
+		due := st.Profiles.Due(st.Now) // An account may have become external.
+		p.loadProfiles(st.Profiles, readers.With(st.Current().Returning...).With(due...)...)
 	}
 	notice := st.ExternalNotice(st.Current())
 	if st.Current().Audience.Ownerless {

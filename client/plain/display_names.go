@@ -7,28 +7,30 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/people"
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/roles"
 )
 
-// namesTimeout limits how long output waits for display names.
-const namesTimeout = time.Second
+const (
+	// namesTimeout limits how long output waits for display names.
+	namesTimeout = time.Second
+	// namesPause is how long usernames are printed after that wait has failed.
+	namesPause = 5 * time.Second
+)
 
-// loadNames fetches the display names of users, and the others that are due. It waits for them, because a printed line
-// cannot be corrected.
+// loadNames fetches the missing display names of users. It waits for them, because a printed line cannot be corrected.
 func (p *lineClient) loadNames(users ...string) { p.loadProfiles(p.st.Profiles, users...) }
 
 func (p *lineClient) loadProfiles(profiles *people.Cache, users ...string) {
-	for _, user := range users {
-		profiles.Get(user)
-	}
-	if !p.st.Router.Up {
+	missing := slices.DeleteFunc(slices.Clone(users), func(user string) bool { return !profiles.Lacks(user) })
+	if len(missing) == 0 || !p.st.Router.Up || time.Since(p.namesFailedAt) < namesPause {
 		return
 	}
-	if due := profiles.Due(time.Now()); due != nil {
-		ctx, cancel := context.WithTimeout(p.effects.Ctx, max(namesTimeout, p.MinTimeout))
-		defer cancel()
-		_, _ = profiles.Fetch(ctx, p.Session, due...) // After an error, usernames are printed for a while.
+	ctx, cancel := context.WithTimeout(p.effects.Ctx, max(namesTimeout, p.MinTimeout))
+	defer cancel()
+	if _, err := profiles.Fetch(ctx, p.Session, missing[:min(len(missing), comms.MaxPage)]...); err != nil {
+		p.namesFailedAt = time.Now()
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 // followedRoom is a room whose records are printed as they arrive.
 type followedRoom struct {
-	firstPrinted uint64 // the oldest record that was printed; 0 if none
+	firstPrinted uint64 // the record from which on no "for you" line is needed; 0 if none
 	wasOpen      bool   // input has gone to the room
 	isLeftNoted  bool   // the controller has confirmed that the user has left
 }
@@ -29,6 +29,12 @@ func (p *lineClient) follow(room string) *followedRoom {
 
 // updateFollowedRooms adds the room that is open and the private rooms, and removes those that the session is not in.
 func (p *lineClient) updateFollowedRooms() {
+	if p.roomsAtLogin == nil && p.st.Personal.Known {
+		p.roomsAtLogin = map[string]bool{}
+		for _, r := range p.st.Rooms {
+			p.roomsAtLogin[r.Name] = r.Joining
+		}
+	}
 	for _, r := range p.st.Rooms {
 		isOpen := r.Name == p.st.Active && p.st.Pending.Destination().Phase() != pending.PhaseFailed
 		if (r.Joined || r.Joining) && (isOpen || comms.IsPrivate(r.Name)) {
@@ -45,12 +51,14 @@ func (p *lineClient) updateFollowedRooms() {
 
 // printJoined announces a room that is followed without being open.
 func (p *lineClient) printJoined(room string) {
-	isAtLogin := p.st.Personal.IsIn(room) && !p.missed.hasStarted
-	if room == p.st.Active || (isAtLogin && state.IsConversation(room)) { // A user may have hundreds of conversations.
+	isNew := p.roomsAtLogin != nil && !p.roomsAtLogin[room]
+	delete(p.roomsAtLogin, room)                                       // The user may leave it, and be invited again.
+	if room == p.st.Active || (!isNew && state.IsConversation(room)) { // A user may have hundreds of conversations.
 		return
 	}
 	p.say("also following %s (%s switches to it)", p.label(room), p.st.ReopenCommand(room))
-	if comms.IsPrivate(room) && p.missed.hasStarted { // The invitation follows the first messages.
+	if comms.IsPrivate(room) && isNew { // An invitation follows the first messages.
+		p.rooms[room].firstPrinted = 1 // Only /mentions prints the older part of a resumed conversation.
 		p.printBacklog(p.st.Room(room), comms.MaxPage, p.st.Since.Add(p.st.ClockOffset-comms.ClockSkew).UnixMilli())
 	}
 }

@@ -122,16 +122,18 @@ type lineClient struct {
 	effects   chat.Effects
 	followUps chat.Task // the requests that the user's stored messages have caused, such as invitations
 
-	input     lineInput
-	script    scriptState
-	printed   printedLines
-	announced announcements
-	rooms     map[string]*followedRoom
-	missed    missedMessages
-	search    pagedSearch
-	outage    textio.Outage
-	heldEdits []client.Message // see holdEdit
+	input        lineInput
+	script       scriptState
+	printed      printedLines
+	announced    announcements
+	rooms        map[string]*followedRoom
+	roomsAtLogin map[string]bool // the rooms that the login has yet to join; nil until the account has loaded
+	missed       missedMessages
+	search       pagedSearch
+	outage       textio.Outage
+	heldEdits    []client.Message // see holdEdit
 
+	namesFailedAt     time.Time    // see namesPause
 	askedGroups       state.Names  // the groups whose members label has requested
 	unprintedProfiles people.Cache // for announceExternals, if the output has no display names
 

@@ -24,6 +24,7 @@ import (
 type lineOffice struct {
 	*office
 	login client.Options
+	opts  plain.Options // for start
 	term  *lineTerminal
 	seen  int // the length of the output that enter has returned
 }
@@ -50,7 +51,8 @@ func (o *lineOffice) connect() *client.Session {
 func (o *lineOffice) start() string {
 	term := &lineTerminal{office: o.office, entered: make(chan string, 100)}
 	o.term, o.seen = term, 0
-	opts := plain.Options{Session: o.connect(), Room: "general", TZ: "UTC", In: term, Out: term}
+	opts := o.opts
+	opts.Session, opts.Room, opts.TZ, opts.In, opts.Out = o.connect(), "general", "UTC", term, term
 	ctx, stop := context.WithCancel(o.t.Context())
 	ended := make(chan error)
 	go func() { ended <- plain.Run(ctx, opts) }()
@@ -164,6 +166,22 @@ func TestReadingInLineModeChangesNothing(t *testing.T) {
 			t.Errorf("got %v and %d live positions, want %v and none", after, told.Load(), before)
 		}
 		o.expect(o.start(), append(wanted, "now?")...)
+	})
+}
+
+func TestLineModePrintsDisplayNamesOnlyForAUser(t *testing.T) {
+	inLineOffice(t, func(t *testing.T, o *lineOffice) {
+		o.opts.Backlog = 20
+		if output := o.start() + o.enter("/dm alex", "/part"); strings.Contains(output, "Meyer") {
+			t.Errorf("redirected output has a display name:\n%s", output)
+		}
+		o.opts.DisplayNames = true
+		output := o.start()
+		for _, name := range confusableNames() {
+			if !strings.Contains(output, name) {
+				t.Errorf("the backlog lacks %s:\n%s", name, output)
+			}
+		}
 	})
 }
 

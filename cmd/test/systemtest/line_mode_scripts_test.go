@@ -214,8 +214,8 @@ func TestPipedLineModeOfAnExternalUser(t *testing.T) {
 		return device(input, append([]string{"client", "--router", c.router, "--user", "meg"}, flags...)...)
 	}
 	await(t, "the demotion", func() bool {
-		_, err := run("/join general\n")
-		return err != nil
+		out, _ := run("/rooms\n")
+		return strings.Contains(out, "not available to external accounts")
 	})
 	for _, step := range []struct {
 		input, room, want string
@@ -223,7 +223,7 @@ func TestPipedLineModeOfAnExternalUser(t *testing.T) {
 	}{
 		{input: "one\n", room: "board", want: "#board meg: one\n"},
 		{input: "/join board\ntwo\n", want: "#board meg: two\n"},
-		{input: "/mentions\n", want: "0 found in your only room"},
+		{input: "/mentions\n", want: "your only room"},
 		{input: "lost\n/join board\nlost\n", fails: true},
 		{input: "lost\n", room: "general", fails: true},
 	} {
