@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -22,7 +23,8 @@ func (c *commands) Set(args string) bool {
 			}
 		}
 		if name == "" || name == comms.FactTimeZone {
-			c.Tell(c.st.ListItem(describeZone(c.st.Personal.TimeZone())))
+			const about = "your account's time zone, such as Europe/Berlin; off uses the zone of this device"
+			c.Tell(c.st.ListItem("/set timezone " + cmp.Or(c.st.Personal.TimeZone(), zoneOff) + " · " + about))
 			found = true
 		}
 		if !found {

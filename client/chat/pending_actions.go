@@ -36,14 +36,6 @@ func hasUnknownOutcome(err error) bool {
 	return isUnanswered || isInterrupted || refusal.Code(err) == comms.CodeUnknownFate
 }
 
-// failureText describes the failure of an action.
-func failureText(a *pending.Action, err error) string {
-	if hasUnknownOutcome(err) {
-		return "not confirmed: " + a.Input.Line + ": " + ErrorText(err)
-	}
-	return "not done: " + a.Input.Line + ": " + ErrorText(err)
-}
-
 // keepFailure records the failure of an action in its room, because the next key clears the notice. If the line has the
 // user's text, or may succeed later, /retry gets it.
 func (c *core) keepFailure(a *pending.Action, err error) {
@@ -55,7 +47,7 @@ func (c *core) keepFailure(a *pending.Action, err error) {
 		line.Unsure = isUnanswered && (a.Stage == pending.Transmitted || line.Unsure)
 		c.st.Pending.Keep(line)
 	case c.st.Room(a.Input.Room) != nil:
-		*c.st = c.st.AddNotice(a.Input.Room, failureText(a, err))
+		*c.st = c.st.AddNotice(a.Input.Room, "not done: "+a.Input.Line+": "+ErrorText(err))
 	}
 }
 
