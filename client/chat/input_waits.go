@@ -113,7 +113,7 @@ func (q *Input) observeLink(e client.Event) {
 		q.rooms.personal = personalCutOff
 	case q.rooms.personal == personalCutOff:
 		q.rooms.personal = personalCatchingUp
-		q.queue.Queue(q.effects, q.session, link.Room, PageTimeout, nil, func(error) {
+		q.queue.queueChange(link.Room, PageTimeout, nil, func(error) {
 			if q.rooms.personal == personalCatchingUp {
 				q.rooms.personal = personalCurrent
 			}
@@ -131,6 +131,16 @@ func (q *Input) isLoadingRooms() bool {
 	return awaitsList || q.rooms.personal != personalCurrent || slices.ContainsFunc(q.st.Rooms, func(r *state.Room) bool {
 		return r.Joining && r.Link.State != client.LinkReconnecting
 	})
+}
+
+// IsCatchingUp reports whether the state may still lack some of the user's rooms, or their unread items.
+func (c *Controller) IsCatchingUp() bool {
+	return c.input.isLoadingRooms() || c.checks.isScheduled || len(c.checks.busyShards) > 0
+}
+
+// HasChanges reports whether an action or a change of a room has yet to end.
+func (c *Controller) HasChanges() bool {
+	return len(c.st.Pending.Actions()) > 0 || len(c.queue.changes) > 0
 }
 
 // Progress is how far the screen is behind the user's last keys.

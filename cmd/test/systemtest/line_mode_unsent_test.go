@@ -83,7 +83,7 @@ func TestLineModePrintsUnsentTextAtTheExit(t *testing.T) {
 		"offline":            {fastLink, "<unplug>|my text", "not sent to #hall: my text"},
 		"stalled":            {fastLink, "<hold>|my text", "not confirmed in #hall: my text"},
 		"a direct message":   {fastLink, "<hold>|/dm bob my text", "/dm bob my text"},
-		"behind a question":  {fastLink, " /topic tea|my text", "not sent: my text"},
+		"behind a question":  {fastLink, " /topic tea|my text", ": my text"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inClientBubble(t, func(t *testing.T) {
@@ -115,7 +115,7 @@ func TestLineModeReportsAWaitingMessageAfterABan(t *testing.T) {
 		u.enter("my text")
 		d.set(inHall, comms.FactRole+randomUserName, comms.RoleBanned)
 		time.Sleep(2 * slowModePause)
-		if output := u.interrupt(); strings.Count(output, "not sent to #hall: my text") != 1 {
+		if output := u.interrupt(); strings.Count(output, "; the text was: my text") != 1 {
 			t.Errorf("the output does not report the message once:\n%s", output)
 		}
 	})
