@@ -53,8 +53,9 @@ func (p *lineClient) startScript() {
 // prepareScriptLine reports whether the state has what a line requires: the script's earlier messages, and the settings.
 func (p *lineClient) prepareScriptLine(line string) (isReady bool) {
 	parsed, _ := syntax.Parse(line)
-	usesSettings := []string{"admin", "device", "dnd", "files", "find", "goto", "invite-code", "mentions", "profile",
-		"replies", "schedule", "search", "set", "status", "whois"}
+	usesSettings := []string{
+		"admin", "dnd", "files", "find", "goto", "mentions", "profile", "replies", "schedule", "search", "set", "status", "whois",
+	}
 	lacksSettings := p.Session.Own() && !p.script.hasSettings && !p.script.hasAsked
 	if lacksSettings && slices.Contains(usesSettings, parsed.Command) {
 		p.script.hasAsked = true

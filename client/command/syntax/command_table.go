@@ -53,7 +53,7 @@ type Need int
 const (
 	NeedsNothing Need = iota
 	NeedsScreen       // the command uses a screen, a draft or the login page, which line mode lacks
-	NeedsUser         // the command uses the account's room list and unread messages, which piped input does not load
+	NeedsUser         // the command grants access, or uses the account's room list and unread messages; not for piped input
 	NeedsSession      // the user must be logged in, though possibly disconnected
 	NeedsRouter       // the client must be connected to a router
 	NeedsRoom         // the client must be connected to the room's shard or to a router
@@ -139,7 +139,7 @@ func CommandGroups() []CommandGroup {
 				Runs: Anywhere, Opens: Room, Target: NewRoom, Shows: "Create the private room", Text: TextAfterFirst},
 			{Name: "invite", Args: "NAME ... [#ROOM]", Does: "add users to the room", Needs: NeedsRoom, split: namesAndRoom,
 				Runs: InRoom, Target: Users, Shows: "Add %s to %s"},
-			{Name: "invite-code", Also: []string{"newcomer"}, Args: "[[external] COUNT, list, revoke ID]", Does: "invite a new user",
+			{Name: "invite-code", Also: []string{"newcomer"}, Args: "[[external] COUNT, list, revoke ID]", Does: "invite a new user", Needs: NeedsUser,
 				Runs: OnScreen},
 			{Name: "report", Args: "[#NUMBER] [REASON]", Does: "report a message to owners", Needs: NeedsRoom,
 				Runs: InRoom, Target: OthersMessage, Shows: "Report", Text: AllText},
@@ -245,17 +245,17 @@ func CommandGroups() []CommandGroup {
 				Runs: Anywhere, External: true, Keywords: "nickname avatar"},
 			{Name: "register", Also: []string{"claim"}, Does: "register your username", Needs: NeedsScreen, Runs: Anywhere},
 			{Name: "unregister", Also: []string{"unclaim"}, Does: "undo a recent registration", Needs: NeedsScreen, Runs: OnScreen},
-			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion",
+			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion", Needs: NeedsUser,
 				Runs: OnScreen, External: true},
-			{Name: "device", Also: []string{"devices"}, Args: "[list, remove NAME]", Does: "add or remove a device",
+			{Name: "device", Also: []string{"devices"}, Args: "[list, remove NAME]", Does: "add or remove a device", Needs: NeedsUser,
 				Runs: Anywhere, External: true},
-			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", split: roomOnly,
+			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", Needs: NeedsUser, split: roomOnly,
 				Runs: OnScreen},
 			{Name: "bot", Also: []string{"bots"}, Args: "[create NAME]", Does: "list or manage your bots", Needs: NeedsRouter,
 				Runs: OnScreen},
 			{Name: "dnd", Args: "[TIME, off]", Does: "pause notifications", Runs: Anywhere, External: true,
 				Keywords: "snooze mute silence"},
-			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications",
+			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsUser,
 				Runs: Anywhere, External: true},
 			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings",
 				Runs: Anywhere, External: true},
