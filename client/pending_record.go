@@ -16,6 +16,7 @@ type Pending struct {
 	Here bool       // notify the users who are in the room; Content must contain @here. See comms.SendMessage
 
 	Everyone bool // notify all members of the room; Content must contain @channel or @everyone. See comms.SendMessage
+	Literal  bool // Content is a program's output, which clients display without formatting
 
 	AfterFile string // ID of the file, posted just before, with which this record forms one message; see comms.SendMessage
 	NoWait    bool   // fail instead of waiting for slow mode; see comms.SendMessage
@@ -49,7 +50,7 @@ func (p Pending) command(repeat bool) comms.Command {
 		return comms.SendMessage{
 			Room: p.Room, Content: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen,
 			Answers: p.Answers, AnswersTime: p.AnswersTime, InThread: p.InThread, File: p.File, Here: p.Here, Everyone: p.Everyone,
-			AfterFile: p.AfterFile, NoWait: p.NoWait,
+			AfterFile: p.AfterFile, NoWait: p.NoWait, Literal: p.Literal,
 		}
 	case comms.KindTopic:
 		return comms.SetTopic{Room: p.Room, Topic: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen}

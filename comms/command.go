@@ -94,6 +94,9 @@ type SendMessage struct {
 	// Everyone is like Here for all members of the room, also absent ones. The shard drops it unless Content contains
 	// @channel or @everyone (see MentionsEveryone), and in direct conversations and groups.
 	Everyone bool `json:"everyone,omitempty"`
+	// Literal marks Content as a program's output; see Fields.Literal. The shard ignores it when it compares a retry with
+	// the stored message.
+	Literal bool `json:"literal,omitempty"`
 }
 
 // SetTopic changes a room's topic. The change is stored as a record, and the sender's own copy of TopicChanged is the

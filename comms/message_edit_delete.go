@@ -74,11 +74,16 @@ const changeFieldsPrefix = `"kind":"` + KindSet + `","key":"` + FactMessage
 // WithChange returns the fields with the message marked as ChangeEdited or ChangeDeleted.
 func (f Fields) WithChange(change string) Fields { return f.With(fieldChange, change) }
 
-// WithText returns the message with its text replaced; "" deletes it. An edited message keeps its reactions and files, and an
-// edited reply still refers to the same message. A reply that is kept in its thread stays there, also when deleted.
+// WithText returns the message with its text replaced; "" deletes it. An edited message keeps its reactions and files, and
+// stays literal. An edited reply still refers to the same message. A reply that is kept in its thread stays there, also
+// when deleted.
 func (r Record) WithText(text string) Record {
 	isInThread, isForEveryone, isByBot := r.Fields.InThread(), r.Fields.Everyone(), r.Fields.Bot()
+	isLiteral := r.Fields.Literal()
 	r = r.replaceText(text)
+	if isLiteral && text != "" {
+		r.Fields = r.Fields.WithLiteral(true)
+	}
 	if isForEveryone && MentionsEveryone(text) {
 		r.Fields = r.Fields.WithEveryone()
 	}

@@ -8,6 +8,7 @@ const (
 	flagEveryone = "everyone"
 	flagInThread = "in_thread"
 	flagBot      = "bot"
+	flagLiteral  = "literal"
 )
 
 // Here reports whether the shard has accepted a message as an @here; see SendMessage.Here. An edit removes the field.
@@ -35,6 +36,21 @@ func (f Fields) Bot() bool { return f.hasFlag(flagBot) }
 
 // WithBot returns f with the field that marks a bot's message appended.
 func (f Fields) WithBot() Fields { return f.withFlag(flagBot) }
+
+// Literal reports whether a message is a program's output, which clients display without formatting. Edits keep the field.
+func (f Fields) Literal() bool { return f == onlyLiteral || f.hasFlag(flagLiteral) }
+
+// onlyLiteral is the fields of most piped lines. Comparing with it saves parsing them.
+const onlyLiteral Fields = `"` + flagLiteral + `":true`
+
+// WithLiteral returns f with the field that marks a program's output appended, or else removed.
+func (f Fields) WithLiteral(isLiteral bool) Fields {
+	if isLiteral {
+		return f.withFlag(flagLiteral)
+	}
+	members, _ := scanObject([]byte("{"+f+"}"), nil)
+	return fieldsWithout(members, func(name string) bool { return name == flagLiteral })
+}
 
 func (f Fields) hasFlag(name string) bool {
 	if !f.mayHave(name) {

@@ -11,10 +11,11 @@ type RecordObject struct {
 	User  string `json:"user"`
 	ID    string `json:"id"`
 	// The new keys stand between two unpredictable values, where they break no script that matches the line as text.
-	Bot     bool     `json:"bot,omitempty"`   // the author is a bot
-	Text    string   `json:"text,omitempty"`  // for a message: Content as it was typed, without the prefix of a reply
-	Files   []uint64 `json:"files,omitempty"` // see Fields.Files
-	Time    int64    `json:"time"`            // Unix milliseconds
+	Bot     bool     `json:"bot,omitempty"`     // the author is a bot
+	Text    string   `json:"text,omitempty"`    // for a message: Content as it was typed, without the prefix of a reply
+	Files   []uint64 `json:"files,omitempty"`   // see Fields.Files
+	Literal bool     `json:"literal,omitempty"` // see Fields.Literal
+	Time    int64    `json:"time"`              // Unix milliseconds
 	Content string   `json:"content"`
 	Own     bool     `json:"own,omitempty"`
 	Taken   bool     `json:"taken,omitempty"`
@@ -42,7 +43,7 @@ func (r Record) Object(room string) RecordObject {
 		User: r.User, ID: r.ID, Time: r.Time, Content: r.Content, Own: r.Own, Taken: r.Taken,
 		Answers: to.Seq, Changed: r.Fields.Change(), Key: fact.Key, Value: fact.Value, Part: part.Number, Parts: part.Count,
 	}
-	o.InThread, o.Bot = r.Fields.InThread(), r.Fields.Bot()
+	o.InThread, o.Bot, o.Literal = r.Fields.InThread(), r.Fields.Bot(), r.Fields.Literal()
 	if r.Kind == KindMessage && o.Key == "" && o.Changed != ChangeDeleted {
 		o.Text, o.Files = text, r.Fields.Files()
 	}

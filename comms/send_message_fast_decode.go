@@ -12,7 +12,7 @@ import (
 // long as the line is.
 type SendView struct {
 	Room, ID, Content []byte
-	Again             bool
+	Again, Literal    bool
 	Seen              uint64
 	Seat              uint64 // if a router relayed the command: identifies the sender's membership of the room; see Person
 }
@@ -66,6 +66,12 @@ func ViewSend(line []byte) (v SendView, ok bool) {
 			}
 			v.Seat = n
 			seen |= 64
+		case flagLiteral:
+			v.Literal = string(m.value) == "true"
+			if !v.Literal {
+				return v, false
+			}
+			seen |= 128
 		default:
 			return v, false
 		}

@@ -97,4 +97,6 @@ type UnreadItem struct {
 	Text    string `json:"c"` // the beginning of the text
 
 	Thread uint64 `json:"thread,omitempty"` // like Root, but for every reply
+
+	Literal bool `json:"literal,omitempty"` // see Fields.Literal
 }

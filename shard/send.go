@@ -24,6 +24,9 @@ func (s *session) submitFromReadBuffer(v comms.SendView) {
 
 	a := s.actorFor(comms.Person{Seat: v.Seat})
 	rec := roomlog.Record{Room: all[:idAt], Kind: roomlog.KindMessage, User: a.User, ID: all[idAt:contentAt], Content: all[contentAt:]}
+	if v.Literal {
+		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(rec.Content, comms.Fields("").WithLiteral(true))
+	}
 	a.submit(rec, room.Attempt{Again: v.Again, Seen: v.Seen})
 }
 
@@ -213,6 +216,9 @@ func (req request) sendMessage(c comms.SendMessage) {
 		fields = fields.WithEveryone()
 	}
 	fields = withThreadField(fields, c, a.isDirectRoom)
+	if c.Literal { // It must be the last field, where the room's search for duplicates expects it.
+		fields = fields.WithLiteral(true)
+	}
 	if fields != "" {
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, fields)
 	}
@@ -258,8 +264,7 @@ func (a *actor) checkReplyTarget(c comms.SendMessage) (refusal, err error) {
 
 var errReplyTargetLost = &comms.Error{Code: comms.CodeBadRange, Message: "the server has lost the message that this one replies to; send it as a new message"}
 
-// withThreadField appends the field that keeps a reply in its thread, if c requests it and may have it. It must be the
-// last field, where the room's search for duplicates expects it.
+// withThreadField appends the field that keeps a reply in its thread, if c requests it and may have it.
 func withThreadField(fields comms.Fields, c comms.SendMessage, isDirectRoom func(name string) bool) comms.Fields {
 	part, _ := comms.FindPart(c.ID)
 	mayBeReply := c.Answers != 0 || part.Number > 1 // Only the first part of a long reply names its target.

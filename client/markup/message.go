@@ -5,14 +5,30 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/poll"
+	"positivity-exchange/comms/textformat"
 )
 
-// IsLiteral reports whether a record is displayed without formatting. Only the messages that users write have
-// formatting: file names, topics, changes to the room and px's own notices do not.
-func IsLiteral(r comms.Record) bool {
+// IsLiteral reports whether a record is displayed without formatting.
+func IsLiteral(r comms.Record) bool { return !IsUserText(r) || IsOutput(r) }
+
+// IsOutput reports whether a message is a program's output, of which every character is displayed. A piped poll is
+// displayed like any other.
+func IsOutput(r comms.Record) bool {
+	if !r.Fields.Literal() {
+		return false
+	}
+	_, text, _ := r.Answer()
+	_, isPoll := poll.Parse(text)
+	return !isPoll
+}
+
+// IsUserText reports whether a record is a text that a user has written or piped. Only such a text has mentions and link
+// previews: file names, topics, changes to the room and px's own notices do not.
+func IsUserText(r comms.Record) bool {
 	_, hasFile := r.Fields.File()
 	_, changesRoom := r.Fields.Fact()
-	return r.Kind != comms.KindMessage || hasFile || changesRoom || r.User == comms.NoticeUser
+	return r.Kind == comms.KindMessage && !hasFile && !changesRoom && r.User != comms.NoticeUser
 }
 
 // Excerpt returns at most the first limit bytes of a message as they are displayed, sanitized and on one line. An
@@ -46,3 +62,19 @@ func FilesNote(r comms.Record) string {
 // CutAction returns the rest of a message that starts with "/me ", and reports whether it does. Such a message is
 // displayed as a sentence that starts with the author's name.
 func CutAction(text string) (what string, isAction bool) { return strings.CutPrefix(text, "/me ") }
+
+// ActionOf is CutAction for the text of the record r. A program's output is never an action.
+func ActionOf(r comms.Record, text string) (what string, isAction bool) {
+	if what, isAction = CutAction(text); isAction && !IsOutput(r) {
+		return what, true
+	}
+	return text, false
+}
+
+// FoldedStart returns what to display of the first lines of the folded record r; see textformat.TrimOpenFence.
+func FoldedStart(r comms.Record, start string) string {
+	if IsLiteral(r) {
+		return start
+	}
+	return textformat.TrimOpenFence(start)
+}

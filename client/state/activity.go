@@ -70,7 +70,10 @@ func (r *Reading) addForYou(rec comms.Record, s State) {
 
 // ItemRecord returns as much of an item's message as the item contains.
 func ItemRecord(item comms.UnreadItem) comms.Record {
-	return comms.Record{Kind: comms.KindMessage, Seq: item.Message, User: item.User, Own: item.Own, Time: item.Time, Content: item.Text}
+	return comms.Record{
+		Kind: comms.KindMessage, Seq: item.Message, User: item.User, Own: item.Own, Time: item.Time, Content: item.Text,
+		Fields: comms.Fields("").WithLiteral(item.Literal),
+	}
 }
 
 // Activity yields the room's unread items, oldest first, and each message once. A muted room omits those that address

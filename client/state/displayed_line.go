@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
@@ -59,7 +60,11 @@ func (s State) FoldedMention(l Line, whole, shown string) string {
 	if l.Mine || l.Seq == 0 || mentions(shown) || !mentions(whole) {
 		return ""
 	}
-	for _, text := range []string{textformat.WithoutCode(whole), whole} { // Only highlight words count inside code.
+	texts := []string{textformat.WithoutCode(whole), whole} // Only highlight words count inside code.
+	if markup.IsOutput(l.Record) {
+		texts = []string{whole}
+	}
+	for _, text := range texts {
 		for line := range strings.Lines(text) {
 			for words := range slices.Chunk(strings.Fields(line), excerptWords) {
 				if excerpt := strings.Join(words, " "); mentions(excerpt) {

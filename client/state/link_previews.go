@@ -38,7 +38,7 @@ func NewPreview(room string, rec comms.Record) Preview {
 		return Preview{}
 	}
 	text := markup.Clean(l.Text())
-	if what, isAction := markup.CutAction(text); isAction {
+	if what, isAction := markup.ActionOf(rec, text); isAction {
 		text = rec.User + " " + what
 	}
 	if !markup.IsLiteral(rec) {
@@ -78,7 +78,7 @@ var linkFragment = regexp.MustCompile(`#[\w~+%.-]+/\d+\b`)
 // MayHaveLinks reports whether a line may link to a message on any server.
 func (l Line) MayHaveLinks() bool {
 	hasFragment := strings.Contains(l.Content, "#") && linkFragment.MatchString(l.Content) // The first test is much faster.
-	return l.Seq != 0 && hasFragment && l.IsMessage() && !markup.IsLiteral(l.Record)
+	return l.Seq != 0 && hasFragment && l.IsMessage() && markup.IsUserText(l.Record)
 }
 
 // MessageLinks returns the first links of a line to messages on this server, except those in code. Such a link starts

@@ -19,7 +19,7 @@ type mentionList string
 func (s *session) mentionsIn(l state.Line, text string) mentionList {
 	var lines []string
 	for _, user := range s.st.Mentioned(l, s.atNames(text)) {
-		if textformat.MeansRoom(user) || s.st.Profiles.Get(user).Name == "" {
+		if textformat.MeansRoom(user) || s.st.Profiles.Get(user).Name == "" || markup.IsOutput(l.Record) {
 			lines = append(lines, user)
 			continue
 		}

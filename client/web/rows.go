@@ -10,7 +10,6 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/textformat"
 )
 
 const (
@@ -64,6 +63,7 @@ type plainRow struct {
 	Scheduled string // see scheduledMark
 
 	LargeEmoji bool
+	Output     bool // see markup.IsOutput
 }
 
 // quote is the message that a row replies to.
@@ -118,12 +118,15 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Kind, out.Text = "event", oneLine(st.AuthorName(l))+" "+describeEvent(st, l)
 		return out
 	}
-	out.Text = st.WithoutSharedLink(l, out.Text)
-	out.Call, out.LargeEmoji = command.CallLink(st.Server.CallURL, out.Text), markup.IsLargeEmoji(out.Text)
-	if what, isAction := markup.CutAction(out.Text); isAction {
+	out.Output = markup.IsOutput(l.Record)
+	if !out.Output {
+		out.Text = st.WithoutSharedLink(l, out.Text)
+		out.Call, out.LargeEmoji = command.CallLink(st.Server.CallURL, out.Text), markup.IsLargeEmoji(out.Text)
+	}
+	if what, isAction := markup.ActionOf(l.Record, out.Text); isAction {
 		out.Action, out.Text = true, oneLine(st.AuthorName(l))+" "+what
 	}
-	if start := fold(out.Text); !in.expanded && start != out.Text && !l.StaysUnfolded() {
+	if start := fold(l.Record, out.Text); !in.expanded && start != out.Text && !l.StaysUnfolded() {
 		out.Text, out.Folded = start, describeSize(out.Text)
 	}
 	out.Mentioned = s.mentionsIn(l, out.Text)
@@ -183,12 +186,12 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 }
 
 // fold returns the start of a long text, and a short text unchanged.
-func fold(text string) string {
+func fold(rec comms.Record, text string) string {
 	if len(text) <= foldBytes && strings.Count(text, "\n") < foldLines {
 		return text
 	}
 	lines := strings.SplitN(strings.ToValidUTF8(text[:min(len(text), foldBytes/2)], ""), "\n", foldLines/2+1)
-	return textformat.TrimOpenFence(strings.Join(lines[:min(len(lines), foldLines/2)], "\n"))
+	return markup.FoldedStart(rec, strings.Join(lines[:min(len(lines), foldLines/2)], "\n"))
 }
 
 // describeSize returns the size of a folded text.

@@ -109,7 +109,7 @@ func findSiteLinks(previewer SitePreviewer, text string) (links []linkInText) {
 // siteLinks returns the links of a stored message that may have previews.
 func (s *session) siteLinks(l state.Line) []linkInText {
 	previewer := s.handler.opts.SitePreviewer
-	if previewer == nil || l.Seq == 0 || !l.IsMessage() || markup.IsLiteral(l.Record) || s.st.Personal.Hides(l) {
+	if previewer == nil || l.Seq == 0 || !l.IsMessage() || !markup.IsUserText(l.Record) || s.st.Personal.Hides(l) {
 		return nil
 	}
 	text := s.st.Current().Whole(l).Text()

@@ -24,6 +24,8 @@ func sendCommand() *cli.Command {
 		Description: "If TEXT is omitted or is \"-\", each line of standard input is sent as a message. Terminal colour codes are removed. If a program " +
 			"overwrites a line, for example to draw a progress bar, only the line's final text is sent. Blank lines are skipped, and long lines are split into several " +
 			"messages. If a line cannot be sent, px send reports that line, continues with the next one, and finally exits with status 1.\n\n" +
+			"Clients display standard input literally, so *, _ and other markup stay as the program printed them. " +
+			"Links, mentions and polls still work. With --markdown, clients format the input as they format TEXT.\n\n" +
 			"Invalid bytes and control characters become U+FFFD. UTF-16 requires a byte order mark. Lines end with LF, CR or CR LF, but if the " +
 			"input contains any LF, a lone CR overwrites the line. Input that has only CRs is therefore held back until an LF arrives, the " +
 			"input ends or 4 MiB have accumulated. px client --plain converts piped text in the same way, but rejects an overlong slash command. " +
@@ -56,6 +58,7 @@ func sendCommand() *cli.Command {
 			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; if PATH is \"-\", read the file's content from standard input"},
 			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
 			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),
+			cmdline.BoolFlag("markdown", "let clients format standard input, as they format TEXT"),
 			&cli.DurationFlag{Name: "timeout", Usage: "fail if sending has not finished after `TIME`, such as 30s", DefaultText: "never", EnvVars: []string{cmdline.EnvName("timeout")}},
 			&cli.BoolFlag{Name: "skip-rejected", Usage: "if the room rejects a message, for example from a muted user, " +
 				"print why but exit with status 0. Outages and rejected logins still fail", DisableDefaultText: true},
@@ -98,7 +101,7 @@ func runSend(c *cli.Context) error {
 		return connectForRoom(ctx, c, room, client.Options{User: user})
 	}
 	err = pipe.Send(c.Context, connect, pipe.SendOptions{
-		Room: room, Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), File: file,
+		Room: room, Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), Markdown: c.Bool("markdown"), File: file,
 		ID: id, ReplyTo: c.Uint64("reply-to"), ReplyTime: c.Int64("reply-time"), InThread: c.Bool("in-thread"),
 		SkipRejected: c.Bool("skip-rejected"), WarnOfOutsiders: cmdline.IsTerminal(c.App.ErrWriter),
 		Here: c.Bool("here"), Everyone: c.Bool("everyone"), Timeout: c.Duration("timeout"),

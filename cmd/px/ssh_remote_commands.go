@@ -73,9 +73,9 @@ func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 // must never be added. For SSH users, --file is only a name; see fileToSend.
 func remoteFlags() []string {
 	return []string{
-		"room", "to", "direct", "all", "id", "reply-to", "in-thread", "here", "everyone", "whole",
+		"room", "to", "direct", "all", "id", "reply-to", "in-thread", "here", "everyone", "whole", "markdown",
 		"file", "file-name", "timeout", "json", "reply-time", "skip-rejected",
-		"since", "count", "no-follow", "limit", "prefix",
+		"since", "count", "no-follow", "limit", "prefix", "mine",
 	}
 }
 

@@ -91,5 +91,7 @@ func Item(rec comms.Record, reason string) comms.UnreadItem {
 	return comms.UnreadItem{
 		Seq: rec.Seq, Message: rec.Seq, Reason: reason, User: rec.User, Own: rec.Own, Time: rec.Time,
 		Text: strings.Clone(text), // The record may share its memory with a whole page.
+
+		Literal: rec.Fields.Literal(),
 	}
 }

@@ -42,6 +42,8 @@ type content struct {
 	text   string   // plain text or JSON
 	fields []*value // form fields other than the one that supplied text
 	files  []string // the files of a multipart form, ready for display
+
+	hasUnfencedFile bool // a file contains a code fence, so no code block can hold it
 }
 
 // unwrapForm removes the form from a body. Content types are unreliable: curl declares any text as a form, and other
@@ -222,6 +224,8 @@ func readMultipart(body []byte, boundary, charset string) (c content, err error)
 			c.files = append(c.files, name+" (not stored: px accepts only text)")
 		case name == "" || isPayload(field) && repairJSON(text) != nil:
 			c.fields = append(c.fields, field)
+		case strings.Contains(text, fence):
+			c.files, c.hasUnfencedFile = append(c.files, name+":\n"+applyTerminalControls(text)), true
 		default:
 			c.files = append(c.files, name+":\n"+fenced(cmp.Or(applyTerminalControls(text), "(empty)")))
 		}

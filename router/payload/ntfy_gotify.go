@@ -13,6 +13,7 @@ import (
 type pushNotification struct {
 	title, message, priority string
 	tags, links              []string
+	isLiteral                bool // see Notice.Literal
 }
 
 // String puts the title above the message and the links below it. Tags that name an emoji become that emoji.
@@ -32,7 +33,11 @@ func (p *pushNotification) String() string {
 	if len(others) > 0 {
 		notes = "(" + strings.Join(others, ", ") + ")"
 	}
-	head := joinNonBlank(" ", strings.Join(marks, " "), bold(strings.TrimSpace(p.title)), notes)
+	title := strings.TrimSpace(p.title)
+	if !p.isLiteral {
+		title = bold(title)
+	}
+	head := joinNonBlank(" ", strings.Join(marks, " "), title, notes)
 	separator := "\n"
 	if p.title == "" && !strings.HasPrefix(p.message, fence) {
 		separator = " "
@@ -97,25 +102,36 @@ func (p *pushNotification) addActionHeader(header string) error {
 	return nil
 }
 
-// addNtfyHeaderFields returns text with the fields, such as the title, that the request sets in headers of the ntfy
-// push service or in query parameters of the same names.
-func addNtfyHeaderFields(req *http.Request, text string) (string, error) {
-	query := req.URL.Query()
-	field := func(names ...string) string {
-		for _, name := range names {
-			if value := cmp.Or(req.Header.Get("X-"+name), req.Header.Get(name), query.Get(name)); value != "" {
-				if decoded, err := new(mime.WordDecoder).DecodeHeader(value); err == nil {
-					value = decoded
-				}
-				return applyTerminalControls(value)
+// ntfyField returns the first of the named fields that a request sets in a header of the ntfy push service, or in a query
+// parameter of the same name.
+func ntfyField(req *http.Request, names ...string) string {
+	for _, name := range names {
+		if value := cmp.Or(req.Header.Get("X-"+name), req.Header.Get(name), req.URL.Query().Get(name)); value != "" {
+			if decoded, err := new(mime.WordDecoder).DecodeHeader(value); err == nil {
+				value = decoded
 			}
+			return applyTerminalControls(value)
 		}
-		return ""
 	}
+	return ""
+}
+
+// asksForMarkdown reports whether a request declares its body as Markdown, in one of the ways that ntfy accepts.
+func asksForMarkdown(req *http.Request) bool {
+	mediaType, _ := contentType(req.Header.Get("Content-Type"))
+	value := strings.ToLower(ntfyField(req, "markdown", "md"))
+	return mediaType == "text/markdown" || slices.Contains([]string{"yes", "true", "1"}, value)
+}
+
+// addNtfyHeaderFields returns text with the fields, such as the title, that the request sets; see ntfyField.
+func addNtfyHeaderFields(req *http.Request, text string, isLiteral bool) (string, error) {
+	field := func(names ...string) string { return ntfyField(req, names...) }
 	p := pushNotification{
 		title: field("title", "t"), message: joinNonBlank("\n", field("message", "m"), text), priority: field("priority", "prio", "p"),
 		tags:  strings.Split(field("tags", "tag", "ta"), ","),
 		links: []string{field("click"), textWithLink(field("filename", "file", "f"), field("attach", "a"))},
+
+		isLiteral: isLiteral,
 	}
 	err := p.addActionHeader(field("actions", "action"))
 	return p.String(), err

@@ -20,6 +20,7 @@ import (
 // Notice is the content of a webhook request.
 type Notice struct {
 	Text     string  // valid UTF-8 of any length; "" if there is nothing to show
+	Literal  bool    // Text is an uploaded log, which clients display without formatting
 	Quiet    bool    // a valid event that needs no message, such as a started build or a new label
 	Delivery string  // delivery ID that is stable across retries, as 24 hex digits; "" if the sender provides none
 	Group    string  // ID of the alert group, as 16 hex digits; "" unless the request contains alerts
@@ -52,6 +53,13 @@ func Read(req *http.Request, body []byte) (n Notice, err error) {
 	return n, nil
 }
 
+// IsLog reports whether a request uploads plain text as curl -T does: with PUT, or from a pipe.
+func IsLog(req *http.Request) bool {
+	kind, _, _ := strings.Cut(strings.ToLower(req.Header.Get("Content-Type")), ";")
+	isText := kind == "" || kind == "application/octet-stream" || strings.HasPrefix(kind, "text/")
+	return isText && (req.Method == http.MethodPut || req.ContentLength < 0)
+}
+
 // readBody sets the fields that depend on the body.
 func (n *Notice) readBody(req *http.Request, body []byte) error {
 	c, err := unwrapForm(req, body)
@@ -71,8 +79,9 @@ func (n *Notice) readBody(req *http.Request, body []byte) error {
 		n.Group, n.Text = hash(root.get("groupKey").str(), 8), n.Alerts.Plan(nil).Text
 		return nil
 	}
+	n.Literal = c.hasUnfencedFile || (raw == nil && c.fields == nil && IsLog(req) && !asksForMarkdown(req))
 	if raw == nil || !n.readEvent(req, raw) {
-		if n.Text, err = addNtfyHeaderFields(req, c.display(req, root, raw)); err != nil {
+		if n.Text, err = addNtfyHeaderFields(req, c.display(req, root, raw), n.Literal); err != nil {
 			return err
 		}
 	}

@@ -26,6 +26,7 @@ type SendOptions struct {
 	Text       string        // the message; empty: send the lines of Input
 	Input      io.Reader     // may still be read after Send has returned, because a read cannot be cancelled
 	Whole      bool          // send all of Input as one message
+	Markdown   bool          // clients format Input as they format Text; otherwise they display it literally
 	File       *File         // a file to share instead of Input; Text, if any, follows it
 	ID         string        // ID of the first message, from which the others are derived; empty: generate IDs
 	ReplyTo    uint64        // sequence number of the message that the first one replies to; 0: none

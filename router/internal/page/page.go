@@ -13,7 +13,6 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/textformat"
 )
 
 //go:embed room.html style.css
@@ -55,6 +54,7 @@ type Line struct {
 	NewDay    bool // this is the page's first line of a new day
 	User      string
 	Bot       bool
+	Output    bool // see markup.IsOutput
 	GoesOn    bool // continues a run of messages by the same user
 	Notice    bool // shown as a sentence that starts with the user's name, as for /me
 	To        comms.Answer
@@ -122,14 +122,14 @@ func newLine(r comms.Record) Line {
 	for _, one := range r.Fields.Reactions() {
 		l.Reactions = append(l.Reactions, Reaction{one.Emoji, strings.Join(one.Users, ", "), len(one.Users)})
 	}
-	l.Bot = r.Fields.Bot()
+	l.Bot, l.Output = r.Fields.Bot(), markup.IsOutput(r)
 	if r.Taken {
 		l.User += comms.GuestSign
 	}
 	kind := markup.Message
 	if r.Kind == comms.KindTopic {
 		l.Notice, text = true, l.User+" set the topic: "+text
-	} else if does, is := markup.CutAction(text); is {
+	} else if does, is := markup.ActionOf(r, text); is {
 		l.Notice, text, kind = true, l.User+" "+does, markup.Action
 	}
 	if markup.IsLiteral(r) {
@@ -137,7 +137,7 @@ func newLine(r comms.Record) Line {
 	}
 	if n := strings.Count(text, "\n") + 1; n >= foldThreshold {
 		start := strings.Join(strings.SplitN(text, "\n", previewLines+1)[:previewLines], "\n")
-		l.Preview, l.Left = markup.Blocks(textformat.TrimOpenFence(start), kind), n-previewLines
+		l.Preview, l.Left = markup.Blocks(markup.FoldedStart(r, start), kind), n-previewLines
 	}
 	l.Blocks = markup.Blocks(text, kind)
 	return l

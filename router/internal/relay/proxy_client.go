@@ -62,6 +62,7 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 			Room: command.Room, ID: command.ID, Content: command.Content, Seen: command.Seen, Kind: comms.KindMessage,
 			Answers: command.Answers, AnswersTime: command.AnswersTime, InThread: command.InThread, File: command.File,
 			Here: command.Here, Everyone: command.Everyone, AfterFile: command.AfterFile, NoWait: command.NoWait,
+			Literal: command.Literal,
 		}, command.Again)
 	case comms.SetTopic:
 		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Topic, Seen: command.Seen, Topic: true, Kind: comms.KindTopic}, command.Again)

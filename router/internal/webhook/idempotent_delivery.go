@@ -72,7 +72,7 @@ func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhoo
 
 // store posts a delivery under an ID by which the room recognises a retry.
 func (h *Handler) store(d *delivery, key string, from *authenticatedWebhook, n post) {
-	p := client.Pending{Room: from.Room, Content: n.Text, Kind: comms.KindMessage}
+	p := client.Pending{Room: from.Room, Content: n.Text, Kind: comms.KindMessage, Literal: n.Literal}
 	switch {
 	case n.Delivery != "":
 		p.ID = attention.DeliveryPrefix + n.Delivery

@@ -5,10 +5,10 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"strings"
 	"time"
 
 	"positivity-exchange/resources/contain"
+	"positivity-exchange/router/payload"
 )
 
 const (
@@ -38,13 +38,10 @@ type upload struct {
 	omitted int64 // bytes of a log that are missing after the first keptStart
 }
 
-// isLogUpload reports whether a request uploads plain text as curl -T does: with PUT, or from a pipe. Such a body is
-// treated as a build log. A log that is too long is shortened instead of rejected, because producing it again would
-// mean rerunning the build.
+// isLogUpload reports whether a request uploads an uncompressed log. If that is too long, it is shortened instead of
+// rejected, because producing it again would mean rerunning the build.
 func isLogUpload(req *http.Request) bool {
-	kind, _, _ := strings.Cut(strings.ToLower(req.Header.Get("Content-Type")), ";")
-	isText := kind == "" || kind == "application/octet-stream" || strings.HasPrefix(kind, "text/")
-	return isText && len(contentEncodings(req)) == 0 && (req.Method == http.MethodPut || req.ContentLength < 0)
+	return payload.IsLog(req) && len(contentEncodings(req)) == 0
 }
 
 // readAuthenticatedBody reads the body of an authenticated request. If the upload is slow, as a running build's output

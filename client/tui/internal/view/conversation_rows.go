@@ -176,7 +176,7 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 		return "", textio.OneLine(f.State.Describe(l)), f.Theme.Dim
 	}
 	name, text, style = textio.OneLine(f.State.AuthorName(l)), markup.Clean(l.Text()), f.Theme.Plain
-	what, isMe := markup.CutAction(text)
+	what, isMe := markup.ActionOf(l.Record, text)
 	switch {
 	case changesRoom(l):
 		name, text, style = "", name+" "+textio.OneLine(f.State.DescribeChange(l)), f.Theme.Dim
@@ -214,7 +214,10 @@ func (f *Frame) LineCells(l state.Line, text string, style tcell.Style, search s
 	if markup.IsLiteral(l.Record) {
 		cells = f.Theme.Literal(text, style, l.Seq, search)
 	} else {
-		cells = canvas.MarkMentions(f.Theme.Styled(text, style, l.Seq, search), f.State.Mentioned(l, textformat.AtNames(text)))
+		cells = f.Theme.Styled(text, style, l.Seq, search)
+	}
+	if markup.IsUserText(l.Record) {
+		cells = canvas.MarkMentions(cells, f.State.Mentioned(l, textformat.AtNames(text)))
 	}
 	if l.Fields.Bot() {
 		return append(canvas.PlainCells(people.BotMark+" ", f.Theme.Dim), cells...)
@@ -272,7 +275,7 @@ func changesRoom(l state.Line) bool {
 
 // isAction reports whether a message is a /me action.
 func isAction(l state.Line) bool {
-	_, is := markup.CutAction(markup.Clean(l.Text()))
+	_, is := markup.ActionOf(l.Record, markup.Clean(l.Text()))
 	return is
 }
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/canvas"
-	"positivity-exchange/comms/textformat"
 	"positivity-exchange/comms/wordsearch"
 )
 
@@ -20,7 +20,7 @@ const (
 
 // foldText returns the start of text that fills about rows rows, and a label for the hidden rest. The label is empty if
 // nothing is hidden.
-func foldText(text string, width, rows int) (first, hiddenLabel string) {
+func foldText(l state.Line, text string, width, rows int) (first, hiddenLabel string) {
 	if strings.Count(text, "\n") < minFoldedLines && len(text) < longLine*width { // the common case
 		return text, ""
 	}
@@ -29,7 +29,7 @@ func foldText(text string, width, rows int) (first, hiddenLabel string) {
 		takes, more := 1+max(0, canvas.TextWidth(line)-1)/max(1, width), 1+strings.Count(text[at:], "\n")
 		switch {
 		case takes > rows && at > 0 && more >= minFoldedLines:
-			return textformat.TrimOpenFence(text[:at-1]), fmt.Sprintf("… %d more lines", more)
+			return markup.FoldedStart(l.Record, text[:at-1]), fmt.Sprintf("… %d more lines", more)
 		case takes > max(rows, longLine):
 			first = text[:at] + canvas.Shorten(line, max(1, rows)*width)
 			return first, fmt.Sprintf("… %d KiB more", (len(text)-len(first)+1023)>>10)
@@ -59,7 +59,7 @@ func (f *Frame) IsFolded(l state.Line, c Columns) bool {
 		return true
 	}
 	_, text, _ := f.LineText(l)
-	_, hiddenLabel := foldText(text, c.Text, f.foldedRows())
+	_, hiddenLabel := foldText(l, text, c.Text, f.foldedRows())
 	return hiddenLabel != "" && !f.matchesSearch(text)
 }
 

@@ -104,7 +104,7 @@ func (f *Frame) layOutText(l state.Line, text string, opts layoutOptions) (rows 
 		return f.itemRows(text, opts.width)
 	}
 	if !opts.expanded && !l.StaysUnfolded() && !f.matchesSearch(text) {
-		text, hiddenLabel = foldText(text, opts.width, opts.foldedRows)
+		text, hiddenLabel = foldText(l, text, opts.width, opts.foldedRows)
 	}
 	cells := f.LineCells(l, text, opts.style, opts.search)
 	if hiddenLabel == "" {
