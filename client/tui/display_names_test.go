@@ -56,7 +56,7 @@ func TestDisplayNamesAtEightyColumns(t *testing.T) {
 	for room, other := range map[string]string{"group~aaaaaaaa": "l1", "group~bbbbbbbb": "l2"} {
 		a.st = a.st.Apply(client.Joined{Room: room}).WithMembers(room, []string{"ada", other, "u1"})
 	}
-	expect(" Priya see", " n2 see", " l1 see", "LenaM,Pri", "LenaP,Pri")
+	expect(" Priya see", " n2 see", " l1 see", " Priya +1 ", " Lena P…+1 ")
 	a.st = a.st.Apply(client.Joined{Room: "ada+u1"}).Open("ada+u1")
 	a.st = a.st.Update("ada+u1", func(r *state.Room) { r.Level = state.NotifyMentions })
 	expect("Priya Sharma @u1", "mentions only")

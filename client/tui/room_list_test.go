@@ -16,30 +16,72 @@ func TestRoomListPointsBeyondItsEdgesAndStaysInPlace(t *testing.T) {
 	for i := range 250 {
 		st = st.Apply(client.Joined{Room: fmt.Sprint("r", i)})
 	}
-	for _, room := range []string{"r3", "r200", "r240"} {
-		st = st.Apply(client.Message{Room: room, Record: comms.Record{Kind: comms.KindMessage, Seq: 1, User: "bob", Content: "@ada"}})
+	for i := range 10 { // more than the list can show
+		for _, room := range []string{fmt.Sprint("r", i), fmt.Sprint("r", 200+i), fmt.Sprint("r", 240+i)} {
+			st = st.Apply(testMessage(room, "bob", "@ada", 1))
+		}
 	}
 	st = st.Open("r100").WithFact(comms.Fact{Key: comms.FactPause, Value: fmt.Sprint(uint64(comms.MaxSeq))})
 	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	a.draw()
-	for _, want := range []string{" ↑ r3    @1 │", " ↓ r200  @2 │", " DND · Activity 3 · "} {
+	for _, want := range []string{" r9      @1 │", " ↓ r207 @13 │", " DND · Activity 30 · "} {
 		if got := dump(s); !strings.Contains(got, want) {
 			t.Errorf("the screen lacks %q:\n%s", want, got)
 		}
 	}
 	a.st.Notice = "bob invited you to #board"
 	a.draw()
-	if got := dump(s); !strings.Contains(got, "  @3") {
+	if got := dump(s); !strings.Contains(got, "  @30") {
 		t.Errorf("a notice hides the count of Activity:\n%s", got)
 	}
-	before := slices.Clone(a.drawn.roomRows)
-	if got := before[1] + " " + before[len(before)-1]; got != "r3 r200" {
-		t.Errorf("the pointers lead to %s", got)
+	if got := a.drawn.roomRows[len(a.drawn.roomRows)-1]; got != "r207" {
+		t.Errorf("the pointer leads to %s", got)
 	}
+	a.st = a.st.ReadAll()
+	a.draw()
+	before := slices.Clone(a.drawn.roomRows)
 	a.st = a.st.Open(before[4])
 	if a.draw(); !slices.Equal(a.drawn.roomRows, before) {
 		t.Errorf("opening a visible room moves the list from %q to %q", before, a.drawn.roomRows)
+	}
+}
+
+func TestUnreadRoomsDisplaceReadOnes(t *testing.T) {
+	for name, c := range map[string]struct{ active, section, want string }{
+		"at the top":    {"r0", "", "r0-r15 r28 ada+bob ada+li"},
+		"scrolled":      {"r27", "", "r2 r11-r23 r27 r28 ada+bob ada+li"},
+		"with headings": {"r0", "Work", "r0-r12 r28 ada+bob ada+li"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			st := state.State{Page: state.PageChat, User: "ada", Now: noon}
+			for i := range 30 {
+				st = st.Apply(client.Joined{Room: fmt.Sprint("r", i)})
+			}
+			st = st.WithFact(comms.Fact{Key: comms.FactStar + "r0", Value: c.section})
+			st = st.WithFact(comms.Fact{Key: comms.FactNotify + "r29", Value: state.NotifyNone})
+			for _, room := range []string{"r2", "r28", "r29", "ada+bob", "ada+li"} {
+				st = st.Apply(client.Joined{Room: room}).Apply(testMessage(room, "bob", "news", 1))
+			}
+			a, s := newTestApp(t, 80, 24, st.Open(c.active))
+			defer s.Fini()
+			a.draw()
+			var want []string
+			for word := range strings.FieldsSeq(c.want) {
+				var from, to int
+				if _, err := fmt.Sscanf(word, "r%d-r%d", &from, &to); err != nil {
+					want = append(want, word)
+					continue
+				}
+				for i := from; i <= to; i++ {
+					want = append(want, fmt.Sprint("r", i))
+				}
+			}
+			got := slices.DeleteFunc(slices.Clone(a.drawn.roomRows), func(room string) bool { return room == "" })
+			if !slices.Equal(got, want) {
+				t.Errorf("got the rooms %q, want %q:\n%s", got, want, dump(s))
+			}
+		})
 	}
 }
 

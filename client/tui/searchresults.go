@@ -56,7 +56,11 @@ func (m searchList) layoutMatches(w, bottom int) matchListLayout {
 	if l.roomWidth = min(l.roomWidth, maxMatchRoom); w < oneRowMatch {
 		l.rowsPerMatch = 2
 	}
-	l.roomLabels = m.frame.RoomLabels(rooms, l.roomWidth, m.frame.State.DisplayName)
+	widths := map[string]int{}
+	for _, room := range rooms {
+		widths[room] = l.roomWidth
+	}
+	l.roomLabels = m.frame.RoomLabels(widths, m.frame.State.DisplayName)
 	return l
 }
 

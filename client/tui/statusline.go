@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -59,6 +60,9 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	if a.st.Overlay == state.OverlayList {
 		return []string{a.listHint()}
 	}
+	if hint := a.substitutionHint(a.st.Draft().String()); hint != "" {
+		return []string{canvas.Shorten(hint, width)}
+	}
 	silenced := ""
 	if a.chat.IsSilenced() {
 		silenced = "DND · "
@@ -79,6 +83,21 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 		text = hinted
 	}
 	return []string{canvas.Shorten(textio.OneLine(text), width)}
+}
+
+// substitution matches the command with which sed, and some chats, correct a text.
+var substitution = regexp.MustCompile(`^s/[^/\n]+/[^/\n]*(/[gi]*)?$`)
+
+// substitutionHint returns how to edit a message if a draft tries that with s/old/new/, and otherwise "".
+func (a *app) substitutionHint(draft string) string {
+	if !substitution.MatchString(strings.TrimSpace(draft)) {
+		return ""
+	}
+	selects, edits := a.view().KeyOf("choose-older"), a.view().KeyOf("send")
+	if selects == "" {
+		return "s/old/new/ edits nothing; /edit changes a message"
+	}
+	return "s/old/new/ edits nothing; " + selects + " selects a message, " + edits + " edits it"
 }
 
 // drawStatus draws the status line into the lowest rows.

@@ -106,3 +106,16 @@ func TestTickRedrawsOnlyOnChange(t *testing.T) {
 		})
 	}
 }
+
+func TestSubstitutionGetsAHint(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, User: "ada"})
+	defer s.Fini()
+	for draft, want := range map[string]bool{
+		"s/teh/the/": true, "s/teh/the": true, "s/a b//g": true, " s/x/y/ ": true,
+		"s/he": false, "yes/no/maybe": false, "s/x/y/ fixes it": false, "s//y/": false,
+	} {
+		if got := strings.Contains(a.substitutionHint(draft), "Shift-Up"); got != want {
+			t.Errorf("%q: got a hint: %t, want %t", draft, got, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,71 +19,64 @@ func (f *Frame) listTitle(room string) string {
 	return f.State.ListTitle(room)
 }
 
-// RoomLabels returns a label of at most width columns for each room. title returns a room's full label. Rooms that
-// would look the same are numbered.
-func (f *Frame) RoomLabels(rooms []string, width int, title func(room string) string) map[string]string {
+// RoomLabels returns a label for each room in widths, of at most that many columns. title returns a room's full label.
+// Rooms that would look the same are numbered.
+func (f *Frame) RoomLabels(widths map[string]int, title func(room string) string) map[string]string {
+	rooms := slices.Sorted(maps.Keys(widths)) // The labels do not change with the order of the list.
 	titles := make([]string, len(rooms))
 	for i, room := range rooms {
 		titles[i] = textio.OneLine(title(room))
-		if canvas.TextWidth(titles[i]) > width && f.State.Recipients(room) != nil {
+		if canvas.TextWidth(titles[i]) > widths[room] && f.State.Recipients(room) != nil {
 			prefix := strings.TrimSuffix(titles[i], f.State.ListTitle(room))
-			titles[i] = prefix + f.abbreviate(room, width-len(prefix))
+			titles[i] = prefix + f.abbreviate(room, widths[room]-len(prefix), titles[:i])
 		}
 	}
-	short, labels, alike := canvas.ShortNames(titles, width), map[string]string{}, map[string][]string{}
+	shortByWidth, labels, alike := map[int]map[string]string{}, map[string]string{}, map[string][]string{}
 	for i, room := range rooms {
-		labels[room] = short[titles[i]]
+		width := widths[room]
+		if shortByWidth[width] == nil {
+			shortByWidth[width] = canvas.ShortNames(titles, width)
+		}
+		labels[room] = shortByWidth[width][titles[i]]
 		alike[labels[room]] = append(alike[labels[room]], room)
 	}
 	for label, same := range alike {
 		if len(same) == 1 {
 			continue
 		}
-		slices.Sort(same) // The numbers do not change with the order of the list.
 		for i, room := range same {
 			number := strconv.Itoa(i + 1)
-			labels[room] = canvas.Shorten(label+" ", width-len(number)) + number
+			labels[room] = canvas.Shorten(label+" ", widths[room]-len(number)) + number
 		}
 	}
 	return labels
 }
 
-// abbreviate returns a short title for a direct conversation or a group. It shortens the longest names of a group
-// first, so that every member stays recognizable: "LeM,No,Pr" for Lena Meyer, Noor and Priya.
-func (f *Frame) abbreviate(room string, width int) string {
+// abbreviate returns a short title for a direct conversation or a group. A group whose names do not fit gets one name and
+// the number of its other members: "Lena +2". It prefers a name that fits, and a title that is not taken.
+func (f *Frame) abbreviate(room string, width int, taken []string) string {
 	title := f.State.ShortTitle(room)
-	names := strings.Split(title, ", ")
 	if canvas.TextWidth(title) <= width || len(f.State.Recipients(room)) == 1 {
 		return title
 	}
-	letters, initials := make([][]string, len(names)), make([]string, len(names))
-	for i, name := range names {
-		name, _ = people.CutMark(name) // The room's header has space for the marks.
-		words := strings.Fields(name)
-		letters[i] = graphemes(words[0])
-		if len(words) > 1 { // ShortTitle has kept the last name because the first is ambiguous.
-			initials[i] = graphemes(words[len(words)-1])[0]
+	names := strings.Split(title, ", ")
+	for i := range names {
+		names[i], _ = people.CutMark(names[i]) // The room's header has space for the marks.
+	}
+	if all := strings.Join(names, ","); canvas.TextWidth(all) <= width {
+		return all
+	}
+	others := "+" + strconv.Itoa(len(names)-1)
+	var titles []string
+	for _, name := range names {
+		if canvas.TextWidth(name+" "+others) <= width {
+			titles = append(titles, name+" "+others)
+		} else if canvas.TextWidth(name+others) <= width {
+			titles = append(titles, name+others)
 		}
 	}
-	for {
-		longest := 0
-		for i := range names {
-			names[i] = strings.Join(letters[i], "") + initials[i]
-			if len(letters[i]) >= len(letters[longest]) {
-				longest = i
-			}
-		}
-		title = strings.Join(names, ",")
-		if canvas.TextWidth(title) <= width || len(letters[longest]) == 1 {
-			return title
-		}
-		letters[longest] = letters[longest][:len(letters[longest])-1]
+	for _, name := range names {
+		titles = append(titles, canvas.Shorten(name, max(1, width-len(others)))+others)
 	}
-}
-
-func graphemes(text string) (all []string) {
-	for cluster := range canvas.Clusters(text) {
-		all = append(all, cluster)
-	}
-	return all
+	return titles[max(0, slices.IndexFunc(titles, func(title string) bool { return !slices.Contains(taken, title) }))]
 }

@@ -34,10 +34,9 @@ type listRow struct {
 	heading string
 }
 
-// roomListRows returns all rows of the room list. If the user has named a section, every section has a heading.
-// Otherwise gaps separate the sections, provided that the whole list then fits into height rows with its footer.
-func (f *Frame) roomListRows(rooms []*state.Room, height int) (rows []listRow) {
-	hasHeadings := slices.ContainsFunc(rooms, func(r *state.Room) bool { return f.State.Section(r).Kind == state.SectionNamed })
+// roomListRows returns the rows for rooms. With hasHeadings, every section has a heading. Otherwise gaps separate the
+// sections, provided that the whole list then fits into height rows with its footer.
+func (f *Frame) roomListRows(rooms []*state.Room, hasHeadings bool, height int) (rows []listRow) {
 	for i, r := range rooms {
 		section := f.State.Section(r)
 		startsSection := i == 0 || section != f.State.Section(rooms[i-1])
@@ -69,7 +68,9 @@ func roomsIn(rows []listRow) (rooms []*state.Room) {
 func (f *Frame) DrawRoomList(width, bottom int, scroll *int) (roomRows []string) {
 	f.Canvas.Fill(width-1, 1, 1, bottom-1, f.Theme.Dim, "│")
 	height := bottom - 1
-	rows := f.roomListRows(f.State.Mine(), height)
+	mine := f.State.Mine()
+	hasHeadings := slices.ContainsFunc(mine, func(r *state.Room) bool { return f.State.Section(r).Kind == state.SectionNamed })
+	rows := f.roomListRows(mine, hasHeadings, height)
 	active := slices.IndexFunc(rows, func(row listRow) bool { return row.room != nil && row.room.Name == f.State.Active })
 	first, last := visibleRooms(len(rows), height, active, *scroll)
 	more := len(roomsIn(rows[:last])) < len(f.State.Rooms) && height >= minHeightForRoomCount
@@ -77,48 +78,92 @@ func (f *Frame) DrawRoomList(width, bottom int, scroll *int) (roomRows []string)
 		first, last = visibleRooms(len(rows), height-1, active, *scroll)
 	}
 	*scroll = first
+	visibleRows := f.withUnreadRooms(mine, rows[first:last], hasHeadings)
+	visible := roomsIn(visibleRows)
+	isVisible := func(r *state.Room) bool { return slices.Contains(visible, r) }
+	above, below := slices.DeleteFunc(roomsIn(rows[:first]), isVisible), slices.DeleteFunc(roomsIn(rows[first:]), isVisible)
 	roomRows = []string{""} // screen row 0 holds the header, not a room
 	row := func(room, text string) {
 		f.Canvas.Put(1, len(roomRows), width-2, f.Theme.Dim, canvas.Shorten(text, width-2))
 		roomRows = append(roomRows, room)
 	}
-	if above := roomsIn(rows[:first]); first > 0 && height >= minHeightForRoomCount {
+	if first > 0 && height >= minHeightForRoomCount {
 		if room := f.drawPointer("↑", above, len(roomRows), width); room != "" {
 			row(room, "")
 		} else {
 			row("", fmt.Sprintf("↑ %d more", len(above)))
 		}
 	}
-	var names []string
-	badges := 0 // width of the widest badge
-	for _, r := range roomsIn(rows[first:last]) {
-		names, badges = append(names, r.Name), max(badges, canvas.TextWidth(f.roomBadge(r))+1)
+	widths := map[string]int{}
+	for _, r := range visible {
+		widths[r.Name] = width - 4 - canvas.TextWidth(f.roomBadge(r))
 	}
-	shown := f.RoomLabels(names, width-3-badges, f.listTitle)
-	for _, visible := range rows[first:last] {
-		if r := visible.room; r != nil {
+	shown := f.RoomLabels(widths, f.listTitle)
+	for _, one := range visibleRows {
+		if r := one.room; r != nil {
 			f.drawRoomRow(r, shown[r.Name], len(roomRows), width-1)
 			row(r.Name, "")
 			continue
 		}
-		if visible.heading != "" {
-			f.drawHeading(visible.heading, len(roomRows), width-1)
+		if one.heading != "" {
+			f.drawHeading(one.heading, len(roomRows), width-1)
 		}
 		row("", "")
 	}
 	if !more {
 		return roomRows
 	}
-	if room := f.drawPointer("↓", roomsIn(rows[last:]), len(roomRows), width); room != "" {
+	if room := f.drawPointer("↓", below, len(roomRows), width); room != "" {
 		return append(roomRows, room)
 	}
-	others := len(f.State.Rooms) - len(roomsIn(rows[:last]))
+	others := len(f.State.Rooms) - len(above) - len(visible)
 	text := f.moreRoomsFooter(others)
 	if canvas.TextWidth(text) > width-3 {
 		text = fmt.Sprintf("+%d", others) + f.Hint(" ", "palette", "")
 	}
 	row("", text)
 	return roomRows
+}
+
+// The claims of rooms to a row of a list that is too long for the screen, strongest first.
+const (
+	claimActive = iota
+	claimForUser
+	claimUnread
+	claimNone
+)
+
+func (f *Frame) claimOf(r *state.Room) int {
+	switch {
+	case r.Name == f.State.Active:
+		return claimActive
+	case r.ForUser() > 0:
+		return claimForUser
+	case r.Unread() > 0 && r.Level != state.NotifyNone:
+		return claimUnread
+	}
+	return claimNone
+}
+
+// withUnreadRooms returns the rows to display in place of window, which is a part of the list mine. Unread rooms from
+// beyond its edges displace its last rooms with a weaker claim. All rooms keep their order.
+func (f *Frame) withUnreadRooms(mine []*state.Room, window []listRow, hasHeadings bool) []listRow {
+	inWindow := roomsIn(window)
+	unread := slices.DeleteFunc(slices.Clone(mine), func(r *state.Room) bool {
+		return f.claimOf(r) == claimNone || slices.Contains(inWindow, r)
+	})
+	if len(unread) == 0 {
+		return window
+	}
+	ranked := append(inWindow, unread...)
+	slices.SortStableFunc(ranked, func(a, b *state.Room) int { return f.claimOf(a) - f.claimOf(b) })
+	for n := min(len(ranked), len(window)); n > 0; n-- { // Headings take some of the rows.
+		chosen := slices.DeleteFunc(slices.Clone(mine), func(r *state.Room) bool { return !slices.Contains(ranked[:n], r) })
+		if rows := f.roomListRows(chosen, hasHeadings, 0); len(rows) <= len(window) {
+			return rows
+		}
+	}
+	return window
 }
 
 // drawHeading draws a section's title on a rule in row y, in width columns.
