@@ -185,11 +185,12 @@ type SearchRoom struct {
 type WordQuery struct {
 	Terms   string `json:"terms,omitempty"`   // word prefixes and "phrases", in any order; case and accents are ignored
 	Author  string `json:"author,omitempty"`  // username
+	Authors string `json:"authors,omitempty"` // usernames separated by spaces; one of them must be the author
 	Literal string `json:"literal,omitempty"` // a substring, as matched by Finder
 	Since   int64  `json:"since,omitempty"`   // only records written at or after this time, Unix milliseconds
 	Until   int64  `json:"until,omitempty"`   // only records written before this time, Unix milliseconds
 	Link    bool   `json:"link,omitempty"`    // only records that contain an HTTP or HTTPS URL
-	File    bool   `json:"file,omitempty"`    // only messages with a file
+	File    bool   `json:"file,omitempty"`    // only messages with a file, and the comments of files
 }
 
 // CreateRoom creates a persistent room. The response is RoomCreated, Redirect or Error (CodeRoomExists).

@@ -59,6 +59,18 @@ func (f Fields) WithAddedMentions(users []string) Fields {
 	return f.With(fieldMentions, strings.Join(users, " "))
 }
 
+// fieldReplyPrefix is the field of an edit's record that has the reference with which the edited reply begins. The new
+// text alone cannot tell, because any message may begin like a reply.
+const fieldReplyPrefix = "reply_prefix"
+
+// WithReplyPrefix returns the fields of an edit's record with the reference of the edited reply, if prefix is not empty.
+func (f Fields) WithReplyPrefix(prefix string) Fields {
+	if prefix == "" {
+		return f
+	}
+	return f.With(fieldReplyPrefix, prefix)
+}
+
 // ChangesMessages reports whether a record with these fields edits or deletes messages, or reacts to one.
 func (f Fields) ChangesMessages() bool {
 	if strings.HasPrefix(string(f), changeFieldsPrefix) { // Fast path: clients check many records on every redraw.

@@ -56,3 +56,17 @@ func FuzzFactMessages(f *testing.F) {
 		}
 	})
 }
+
+func TestLiteralMessageTakesFastPathAndSurvivesEdits(t *testing.T) {
+	line := AppendCommand(nil, SendMessage{Room: "go", ID: "x", Content: "*a*", Again: true, Seen: 3, Literal: true})
+	if view, ok := ViewSend(line); !ok || !view.Literal {
+		t.Errorf("ViewSend(%s) = %+v, %t", line, view, ok)
+	}
+	message := Record{Content: "*a*", Fields: Fields("").WithLiteral(true)}
+	if edited := message.WithText("*b*").WithText("*c*"); edited.Fields != `"changed":"edited","literal":true` {
+		t.Errorf("an edited message has the fields %s", edited.Fields)
+	}
+	if deleted := message.WithText(""); deleted.Fields.Literal() {
+		t.Errorf("a deleted message has the fields %s", deleted.Fields)
+	}
+}

@@ -1,5 +1,7 @@
 package comms
 
+import "strings"
+
 // RecordObject is the JSON form of a record for scripts, as output by px tail --json and the router's HTTP API. The
 // help for px tail documents the keys.
 type RecordObject struct {
@@ -12,7 +14,7 @@ type RecordObject struct {
 	ID    string `json:"id"`
 	// The new keys stand between two unpredictable values, where they break no script that matches the line as text.
 	Bot     bool     `json:"bot,omitempty"`     // the author is a bot
-	Text    string   `json:"text,omitempty"`    // for a message: Content as it was typed, without the prefix of a reply
+	Text    string   `json:"text,omitempty"`    // for a message or an edit: the text without the prefix of a reply
 	Files   []uint64 `json:"files,omitempty"`   // see Fields.Files
 	Literal bool     `json:"literal,omitempty"` // see Fields.Literal
 	Time    int64    `json:"time"`              // Unix milliseconds
@@ -46,6 +48,9 @@ func (r Record) Object(room string) RecordObject {
 	o.InThread, o.Bot, o.Literal = r.Fields.InThread(), r.Fields.Bot(), r.Fields.Literal()
 	if r.Kind == KindMessage && o.Key == "" && o.Changed != ChangeDeleted {
 		o.Text, o.Files = text, r.Fields.Files()
+	}
+	if _, isEdit := fact.Messages(); isEdit {
+		o.Text = strings.TrimPrefix(fact.Value, r.Fields.Text(fieldReplyPrefix))
 	}
 	o.File, _ = r.Fields.File()
 	for _, one := range r.Fields.Reactions() {

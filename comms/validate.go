@@ -320,7 +320,7 @@ func checkOptionalID(id string) error {
 
 // check validates the texts of a word search.
 func (q WordQuery) check() error {
-	for _, text := range []string{q.Terms, q.Literal} {
+	for _, text := range []string{q.Terms, q.Literal, q.Authors} {
 		if err := CheckSearchText(text); text != "" && err != nil {
 			return err
 		}

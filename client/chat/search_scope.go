@@ -69,7 +69,10 @@ func (s *Search) addJoinedRoom(room string) {
 // ResolveAuthor is state.State.ResolveAuthor for a program that keeps no profiles. It waits for the directory, and
 // treats the name as a username if the directory cannot be searched.
 func ResolveAuthor(ctx context.Context, s *client.Session, st state.State, query string) (string, error) {
-	if name := wordsearch.AuthorFilter(query); name != "" && name[0] != '@' && !strings.EqualFold(name, "me") {
+	for _, name := range wordsearch.AuthorFilters(query) {
+		if name[0] == '@' || strings.EqualFold(name, "me") {
+			continue
+		}
 		var err error
 		if st, err = command.LookUpUsers(ctx, s, st, name); err != nil {
 			return query, nil

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"path/filepath"
 	"strings"
+
+	"positivity-exchange/comms"
 )
 
 // unnamedCluster is the ID used for clusters whose routers are too old to report one. It may stand for several
@@ -130,10 +132,25 @@ func normalizeAddr(router string) string {
 // peekProfile reads the profile user@place without locking it. It returns the profile's cluster ID ("" if unknown),
 // and whether a room has ever been opened.
 func peekProfile(user, place string) (cluster string, visited bool) {
-	var f stateFile
-	dir := filepath.Join(stateHome(), fileName(user+"@"+place))
-	if readJSON(filepath.Join(dir, "client.json"), &f, func() int { return f.Version }) != nil {
+	f, err := readProfile(user, place)
+	if err != nil {
 		return "", true // Make the caller open the unreadable profile, so that Load reports the error.
 	}
 	return f.Cluster, f.Active != ""
+}
+
+func readProfile(user, place string) (f stateFile, err error) {
+	dir := filepath.Join(stateHome(), fileName(user+"@"+place))
+	err = readJSON(filepath.Join(dir, "client.json"), &f, func() int { return f.Version })
+	return f, err
+}
+
+// ReadMarks returns the read positions that a user's client has saved on this device, even while that client is running.
+// It returns none if the profile is missing or unreadable.
+func ReadMarks(user string, routers []string, cluster string) comms.Marks {
+	f, err := readProfile(user, Place(user, routers, cluster))
+	if err != nil || f.Cluster != cluster {
+		return nil
+	}
+	return f.Marks()
 }

@@ -154,3 +154,26 @@ func RoomsFor(ctx context.Context, s *client.Session, prefix string) (rooms []co
 	}
 	return rooms, err
 }
+
+// Unread repeats a request until each of its rooms has a complete result, which may consist of several. It omits the rooms
+// that the user may not read.
+func Unread(ctx context.Context, s *client.Session, q comms.ListUnread) (results []comms.RoomUnread, err error) {
+	for pending := slices.Clone(q.Rooms); len(pending) > 0; {
+		q.Room, q.Rooms = pending[0].Room, slices.Clone(pending[:min(len(pending), comms.MaxPage)])
+		list, err := s.Unread(ctx, q)
+		if !IsAnswered(err) {
+			return results, err
+		}
+		if len(list.Rooms) == 0 {
+			pending = pending[1:]
+		}
+		for _, found := range list.Rooms {
+			if i := slices.IndexFunc(pending, func(asked comms.UnreadQuery) bool { return asked.Room == found.Room }); i >= 0 {
+				pending[i].Ranges = pending[i].Ranges.Within(comms.Span{found.To + 1, found.Head})
+				results = append(results, found)
+			}
+		}
+		pending = slices.DeleteFunc(pending, func(asked comms.UnreadQuery) bool { return len(asked.Ranges) == 0 })
+	}
+	return results, nil
+}

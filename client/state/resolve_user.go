@@ -165,16 +165,19 @@ func (s State) mistypedNames(text string, m UserMatch) (others []UserMatch) {
 	return others
 }
 
-// ResolveAuthor replaces the value of a search query's from: filter with a username, if the value is "me" or a display
+// ResolveAuthor replaces the value of each from: filter in a search query with a username, if the value is "me" or a display
 // name; see ResolveUser. After an error, the query is unchanged.
 func (s State) ResolveAuthor(query string) (string, error) {
-	value := wordsearch.AuthorFilter(query)
-	if strings.EqualFold(value, "me") {
-		return wordsearch.WithAuthor(query, s.User), nil
+	resolved := query
+	for _, value := range wordsearch.AuthorFilters(query) {
+		switch m, err := s.ResolveUser(value, false); {
+		case strings.EqualFold(value, "me"):
+			resolved = wordsearch.WithAuthor(resolved, value, s.User)
+		case err != nil:
+			return query, err
+		case !m.IsUsername:
+			resolved = wordsearch.WithAuthor(resolved, value, m.User)
+		}
 	}
-	m, err := s.ResolveUser(value, false)
-	if err != nil || m.IsUsername {
-		return query, err
-	}
-	return wordsearch.WithAuthor(query, m.User), nil
+	return resolved, nil
 }

@@ -93,6 +93,15 @@ type SavedMessage struct {
 	AfterFile string     `json:"after_file,omitempty"`
 }
 
+// Marks returns the saved read positions.
+func (s Saved) Marks() comms.Marks {
+	marks := comms.Marks{}
+	for name, room := range s.Rooms {
+		marks[name] = comms.Mark{Read: room.Read, Unseen: room.Unseen.Union()}
+	}
+	return marks
+}
+
 // DescribeUnsaved describes the drafts and unsent messages that s has and before lacks, which the user would lose if s were
 // not saved. It returns "" if there are none.
 func (s Saved) DescribeUnsaved(before Saved) string {

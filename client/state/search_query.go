@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
 	"positivity-exchange/comms/wordsearch"
 )
 
@@ -29,15 +30,18 @@ func (s State) Find(q Query, rooms []string) *Search {
 	case slices.Contains(words.Rooms, wordsearch.AllRooms), q.Public && words.Rooms == nil:
 		rooms, search.Public, search.Query.Rooms = s.InRooms(), !s.Server.External, nil
 	case words.Rooms != nil:
-		if rooms = s.roomsNamed(words.Rooms); rooms == nil {
+		var unknown []string
+		if rooms, unknown = s.RoomsInFilters(words.Rooms); unknown != nil {
 			search.Query.Problem = "the in: filter requires a public room or one of your rooms, such as in:#general or in:@bob"
 		}
-		if rooms == nil && s.Server.External {
+		if unknown != nil && s.Server.External {
 			search.Query.Problem = "the in: filter requires one of your rooms"
 		}
 	}
-	if name := wordsearch.AuthorFilter(q.Text); name != "" && words.Words.Author == "" {
-		search.Query.Problem = fmt.Sprintf("no user is named %q; use from: with a username", name)
+	for _, name := range wordsearch.AuthorFilters(q.Text) {
+		if _, isUsername := wordsearch.Username(name); !isUsername {
+			search.Query.Problem = fmt.Sprintf("no user is named %q; use from: with a username", name)
+		}
 	}
 	if _, err := s.ResolveAuthor(q.Text); err != nil {
 		search.Query.Problem = err.Error()
@@ -92,29 +96,60 @@ func isPublicName(room string) bool {
 	return comms.CheckRoomName(room) == nil && !comms.IsPrivate(room)
 }
 
-// roomsNamed returns the rooms that the values of in: filters name, including all rooms of a tie. "@bob" names only the
-// direct conversation with bob. An unknown name stands for a public room, whose shard reports if it does not exist.
-func (s State) roomsNamed(names []string) (rooms []string) {
+// RoomsInFilters returns the rooms that the values of in: filters name, and the values that name none.
+func (s State) RoomsInFilters(names []string) (rooms, unknown []string) {
 	for _, name := range names {
-		user, query, before := strings.TrimPrefix(name, "@"), NewRoomQuery(name), len(rooms)
-		for _, r := range s.UserRooms() {
-			if r.Name == comms.Conversation(s.User, user) || query.Match(r) >= MatchesTitle {
-				rooms = append(rooms, r.Name)
-			}
+		named := s.roomsInFilter(name)
+		if named == nil {
+			unknown = append(unknown, name)
 		}
-		if len(rooms) > before {
-			continue
-		}
-		for _, r := range s.MatchRooms(name) {
-			if r.Place > 0 || !comms.IsPrivate(r.Name) {
-				rooms = append(rooms, r.Name)
-			}
-		}
-		if len(rooms) == before && isPublicName(name) && s.MayOpen(name) {
-			rooms = append(rooms, name)
+		rooms = append(rooms, named...)
+	}
+	return rooms, unknown
+}
+
+// roomsInFilter returns the rooms that one value names, including all rooms of a tie. "@bob" names only the direct
+// conversation with bob. An unknown name stands for a public room, whose shard reports if it does not exist.
+func (s State) roomsInFilter(name string) (rooms []string) {
+	user, query := strings.TrimPrefix(name, "@"), NewRoomQuery(name)
+	for _, r := range s.UserRooms() {
+		if r.Name == comms.Conversation(s.User, user) || query.Match(r) >= MatchesTitle {
+			rooms = append(rooms, r.Name)
 		}
 	}
+	if rooms != nil {
+		return rooms
+	}
+	for _, r := range s.MatchRooms(name) {
+		if r.Place > 0 || !comms.IsPrivate(r.Name) {
+			rooms = append(rooms, r.Name)
+		}
+	}
+	if rooms != nil {
+		return rooms
+	}
+	for _, r := range s.UserRooms() {
+		if s.namesRecipients(name, r.Name) {
+			rooms = append(rooms, r.Name)
+		}
+	}
+	if rooms == nil && isPublicName(name) && s.MayOpen(name) {
+		return []string{name}
+	}
 	return rooms
+}
+
+// namesRecipients reports whether a list such as "@bob, Carol King" has exactly the other users of a conversation or a group.
+func (s State) namesRecipients(list, room string) bool {
+	names, recipients := strings.Split(list, ","), s.Recipients(room)
+	isMissing := func(user string) bool {
+		return !slices.ContainsFunc(names, func(name string) bool {
+			typed := displayname.Fold(strings.TrimSpace(name))
+			isDisplayed := typed == displayname.Fold(s.Profiles.Name(user)) || typed == displayname.Fold(s.Profiles.ShortName(user))
+			return NormalizeUser(name) == user || isDisplayed
+		})
+	}
+	return len(names) == len(recipients) && !slices.ContainsFunc(recipients, isMissing)
 }
 
 // InRooms returns the names of the user's rooms, including private rooms and direct conversations.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -188,5 +189,30 @@ func TestSearchCoversABoundedNumberOfOtherPublicRooms(t *testing.T) {
 	s.AddPublicRooms(search, listed)
 	if !search.Public || !search.Bounded || len(search.Rooms) != 1+maxOtherRooms || search.Rooms[1] != "room-0" {
 		t.Errorf("public: %v, bounded: %v, %d rooms", search.Public, search.Bounded, len(search.Rooms))
+	}
+}
+
+func TestFiltersNameConversationsGroupsAndSeveralAuthors(t *testing.T) {
+	const group = "group~aaaaaaaa"
+	st := State{User: "ada"}
+	for _, room := range []string{"go", "ada+bob", "board~k3f9q2x7", group} {
+		st = st.Apply(client.Joined{Room: room})
+	}
+	st = st.WithMembers(group, []string{"ada", "bob", "cy"})
+	for typed, want := range map[string]string{
+		"in:@bob": "ada+bob", "in:#board": "board~k3f9q2x7", "in:#" + group: group, `in:"cy, bob"`: group, "in:@bob,@cy": group,
+		"in:bob,dan": "a problem", "in:go in:@dan": "a problem", `from:"No One" from:bob`: "a problem",
+	} {
+		search := st.Find(Query{Text: typed + " x"}, nil)
+		got := strings.Join(search.Rooms, " ")
+		if search.Query.Problem != "" {
+			got = "a problem"
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", typed, got, want)
+		}
+	}
+	if got, err := st.ResolveAuthor("from:me from:bob"); got != "from:ada from:bob" || err != nil {
+		t.Errorf("ResolveAuthor returned %q, %v", got, err)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"positivity-exchange/client/state/unread"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roomlist"
 )
@@ -18,19 +19,47 @@ func (p Personal) ListedRooms() map[string]uint64 {
 // the user's other clients have sent.
 func (s State) StoredUnread(told comms.Marks, except map[string]comms.Spans) comms.ListUnread {
 	q, p := s.unreadRequest(), s.Personal
-	rooms, read, seen, choices := p.ListedRooms(), p.Marks(), p.seenAhead(), p.threadChoices()
+	rooms, read, seen, choices := p.ListedRooms(), p.marksWith(told), p.seenAhead(), p.threadChoices()
 	for _, name := range slices.Sorted(maps.Keys(rooms)) {
 		if !s.MayOpen(name) { // The list keeps the public rooms of a demoted user.
 			continue
 		}
-		mark, isMarkedUnread := p.UnreadMark(name)
-		if !isMarkedUnread {
-			mark = read[name].With(told[name])
-		}
-		known := mark.With(seen[name]).Seen().Union(except[name]...)
+		known := read[name].With(seen[name]).Seen().Union(except[name]...)
 		if ranges := (comms.Spans{{rooms[name] + 1, comms.MaxSeq}}).Without(known...); len(ranges) > 0 {
 			q.Rooms = append(q.Rooms, comms.UnreadQuery{Room: name, Ranges: ranges, Threads: choices[name]})
 		}
 	}
 	return q
+}
+
+// marksWith returns the read position in each listed room: the stored one merged with told, unless the user has marked the
+// room as unread.
+func (p Personal) marksWith(told comms.Marks) comms.Marks {
+	marks := p.Marks()
+	for name := range p.ListedRooms() {
+		mark, isMarkedUnread := p.UnreadMark(name)
+		if !isMarkedUnread {
+			mark = marks[name].With(told[name])
+		}
+		marks[name] = mark
+	}
+	return marks
+}
+
+// WithStoredUnread applies the results of a request from StoredUnread, in the order of their arrival. The rooms then have
+// the counts that a running client displays.
+func (s State) WithStoredUnread(told comms.Marks, results []comms.RoomUnread) State {
+	read := s.Personal.marksWith(told)
+	for _, found := range results {
+		s = s.Update(found.Room, func(r *Room) {
+			if r.IsChecked() { // This is the room's first result. EndCheck leaves the records after it unchecked.
+				r.Tracker = unread.Restore(unread.Saved{Mark: comms.Mark{Read: read[r.Name].Read}})
+				r.Uncheck(comms.Span{1, comms.MaxSeq})
+			}
+			r.BeginCheck()
+			found.Head = comms.MaxSeq
+			r.EndCheck(found)
+		})
+	}
+	return s
 }

@@ -3,27 +3,26 @@ package textio
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"positivity-exchange/client/markup"
+	"positivity-exchange/comms"
 )
 
 // OneLine sanitizes s and replaces its newlines with spaces, for names, topics and notices.
 func OneLine(s string) string { return strings.ReplaceAll(markup.Clean(s), "\n", " ") }
 
-// FormatMessage sanitizes a message and prefixes every line with its time and author, so that a continuation line cannot
-// impersonate another user.
-func FormatMessage(at time.Time, user, text string) string {
-	return FormatWithPrefix(at.Format("15:04 "), user, text)
+// FormatWithPrefix is FormatRecord for a text that is no program's output.
+func FormatWithPrefix(before, user, text string) string {
+	return FormatRecord(before, user, comms.Record{Content: text})
 }
 
-// FormatWithPrefix is like FormatMessage, with before in place of the time. It formats a /me action as the full-screen
-// client does.
-func FormatWithPrefix(before, user, text string) string {
-	name, text := OneLine(user), markup.Clean(text)
+// FormatRecord sanitizes a message and begins every line with before and the author, so that a continuation line cannot
+// impersonate another user. It formats a /me action as the full-screen client does.
+func FormatRecord(before, user string, r comms.Record) string {
+	name, text := OneLine(user), markup.Clean(r.Content)
 	author := before + name + ": "
 	first := author
-	if what, ok := markup.CutAction(text); ok {
+	if what, ok := markup.ActionOf(r, text); ok {
 		first, text = before+"* "+name+" ", what
 	}
 	return first + strings.ReplaceAll(text, "\n", "\n"+author)

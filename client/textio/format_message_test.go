@@ -2,12 +2,12 @@ package textio
 
 import (
 	"testing"
-	"time"
+
+	"positivity-exchange/comms"
 )
 
 // Every line of a copied message names its author, and /me is formatted as an action.
-func TestFormatMessagePrefixesEveryLine(t *testing.T) {
-	at := time.Date(2026, 11, 23, 2, 38, 0, 0, time.Local)
+func TestFormatRecordPrefixesEveryLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"hi":               "02:38 ada: hi",
 		"one\ntwo":         "02:38 ada: one\n02:38 ada: two",
@@ -16,8 +16,15 @@ func TestFormatMessagePrefixesEveryLine(t *testing.T) {
 		"/mean":            "02:38 ada: /mean",
 		"so\n/me pretends": "02:38 ada: so\n02:38 ada: /me pretends",
 	} {
-		if got := FormatMessage(at, "ada", text); got != want {
+		if got := FormatRecord("02:38 ", "ada", comms.Record{Content: text}); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestProgramOutputIsNoAction(t *testing.T) {
+	piped := comms.Record{Content: "/me waves", Fields: comms.Fields("").WithLiteral(true)}
+	if got, want := FormatRecord("", "ada", piped), "ada: /me waves"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -39,7 +39,7 @@ func runDelete(c *cli.Context) error {
 	case c.Args().Len() == 2 && from == "" && last == 0:
 		room, seq, err = messageArgs(c)
 	case c.Args().Len() == 1 && from != "" && last > 0:
-		room, err = parseRoomName(c.Args().First())
+		room, err = parseRoomOrUser(c, c.Args().First())
 	default:
 		err = cmdline.Usagef("px delete requires a room and a message number, or a room with --from and --last; px delete --help shows examples")
 	}
@@ -107,7 +107,8 @@ func (d *deletion) confirmMessage(seq uint64) (seqs []uint64, err error) {
 	}
 	effect := fmt.Sprintf("#%s has no message %d to delete", d.room, seq)
 	if len(records) > 0 && records[0].User != "" {
-		effect = fmt.Sprintf("this deletes message %d in #%s, from %s: %.60q", seq, d.room, records[0].User, records[0].Content)
+		_, text, _ := records[0].Answer()
+		effect = fmt.Sprintf("this deletes message %d in #%s, from %s: %.60q", seq, d.room, records[0].User, text)
 	}
 	for _, rec := range records {
 		seqs = append(seqs, rec.Seq)

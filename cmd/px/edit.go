@@ -24,9 +24,9 @@ func editCommand() *cli.Command {
 		UsageText: "px edit [OPTIONS] ROOM NUMBER TEXT\nexample: px edit --user ada general 1234 Hello there\n" +
 			"example: df -h | px edit --user ada general 1234 -",
 		Description: "Only the author can edit a message. Messages that were sent by guests cannot be edited. NUMBER is the message " +
-			"number, which px tail --json prints under the key \"seq\". To see message numbers in px client, press Alt-S. Put all flags before TEXT.\n\n" +
+			"number, which px search prints on a terminal, and px tail --json under the key \"seq\". To see message numbers in px client, press Alt-S. Put all flags before TEXT.\n\n" +
 			"If TEXT is \"-\", all of standard input is the new text. If the input is empty, px edit exits with status 1 " +
-			"and changes nothing. To store a hyphen, put the argument \"--\" before ROOM.",
+			"and changes nothing. To store a hyphen, put the argument \"--\" before ROOM. A message that was piped to px send stays literal, and any other stays formatted.",
 		Flags: []cli.Flag{cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag()},
 		Action: func(c *cli.Context) error {
 			if c.Args().Len() < 3 || userOrBot(c) == "" {
@@ -76,10 +76,10 @@ func authorFlag() cli.Flag {
 
 // messageArgs parses the first two arguments as a room and a message's sequence number.
 func messageArgs(c *cli.Context) (room string, seq uint64, err error) {
-	if room, err = parseRoomName(c.Args().First()); err != nil {
+	if room, err = parseRoomOrUser(c, c.Args().First()); err != nil {
 		return "", 0, err
 	}
-	seq, err = strconv.ParseUint(c.Args().Get(1), 10, 64)
+	seq, err = strconv.ParseUint(strings.TrimPrefix(c.Args().Get(1), "#"), 10, 64)
 	if err != nil || seq == 0 || seq > comms.MaxSeq {
 		return "", 0, cmdline.Usagef("%q is not a message number; px tail --json prints them as seq", c.Args().Get(1))
 	}

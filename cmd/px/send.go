@@ -154,7 +154,7 @@ func sendTarget(c *cli.Context) (room, user string, err error) {
 		if err := cmdline.RequireFlag(c, "room"); err != nil {
 			return "", "", err
 		}
-		room, err = parseRoomName(c.String("room"))
+		room, err = parseRoomOrUser(c, c.String("room"))
 		return room, c.String("user"), err
 	}
 	if user, err = accountName(c); err == nil {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -21,6 +20,7 @@ import (
 
 // tailHelp documents the output of px tail for script authors.
 const tailHelp = `px tail reconnects automatically if the room moves to another shard, or if the room's shard crashes.
+@NAME in place of ROOM is your direct conversation with that user. On a terminal, messages from before today have their date.
 
 To follow several rooms, repeat --room. Each line then begins with the room's name, and --count counts the messages of all rooms together.
 --since requires a single room.
@@ -30,7 +30,8 @@ To follow several rooms, repeat --room. Each line then begins with the room's na
   room, seq, epoch  "room" is the room's name, and "seq" is the message number. "epoch" is a counter that increases each time a shard starts serving the room
   pos               the message's position, which combines "seq" and "epoch". Pass it to --since to resume after this message
   user, content     the author and the text
-  text              in a message, the text as it was typed, without the beginning that a reply has in "content"
+  text              in a message or an edit, the text as it was typed, without the beginning that a reply has in "content" and "val"
+  literal           true if clients display the text without formatting, as for the standard input of px send
   bot               true if the author is a bot
   id                the ID that the sender gave the message, used to detect duplicates
   time              when the message was posted, in milliseconds since 1970 (Unix time), according to the shard's clock
@@ -44,7 +45,7 @@ To follow several rooms, repeat --room. Each line then begins with the room's na
   part, parts       for a message over 16 KiB: the number of this part, and the total number of parts
   key, val          present if the object reports a change to the room or to an earlier message. "key" names what changed, and "val" is
                     the new value. For example, the key "role.bob" with the value "owner" means that bob became a room owner. The key
-                    "m.1234" means that message 1234 was edited, and the value is the new text. The key "m.1234+👍" means that a reaction
+                    "m.1234" means that message 1234 was edited, and "text" is the new text. The key "m.1234+👍" means that a reaction
                     was added to message 1234, and "m.1234-👍" means that the reaction was removed
 
 With --whole, px tail waits for all parts of a long message, and then prints them as one message.
@@ -59,7 +60,7 @@ func tailCommand() *cli.Command {
 	return &cli.Command{
 		Name: "tail", Usage: "print a room's messages as they arrive",
 		UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\npx tail --inbox [OPTIONS]\n" +
-			"example: px tail general\nexample: px tail --room general --room ci\n" +
+			"example: px tail general\nexample: px tail @bob\nexample: px tail --room general --room ci\n" +
 			"example: px tail --room general --since 0 --no-follow --json",
 		Description: tailHelp,
 		Flags: []cli.Flag{
@@ -117,10 +118,14 @@ func runTail(c *cli.Context) error {
 	opts.Rooms = rooms
 	opts.Print = func(pos comms.Position, m client.Message) error {
 		prefix := ""
-		if len(rooms) > 1 {
+		switch label := roomLabel(m.Room, s.User()); {
+		case len(rooms) == 1:
+		case slices.Contains(c.StringSlice("room"), label):
+			prefix = label + " "
+		default:
 			prefix = "#" + m.Room + " "
 		}
-		return printRecordAt(c, pos, prefix, m.Room, m.Record)
+		return printRecord(c, pos, prefix+tailTime(c, m.Time), m.Room, m.Record)
 	}
 	return pipe.Tail(c.Context, s, opts)
 }
@@ -148,7 +153,7 @@ func roomsToTail(c *cli.Context) (rooms []string, err error) {
 		if name == "" {
 			continue
 		}
-		room, err := parseRoomName(name)
+		room, err := parseRoomOrUser(c, name)
 		if err != nil {
 			return nil, err
 		}
@@ -165,15 +170,19 @@ func roomsToTail(c *cli.Context) (rooms []string, err error) {
 	return rooms, nil
 }
 
-// printRecord prints a message or topic with prefix before each line, or a JSON object with --json.
-func printRecord(c *cli.Context, prefix, room string, r comms.Record) error {
-	return printRecordAt(c, comms.Position{Seq: r.Seq, Epoch: r.Epoch}, prefix, room, r)
+// tailTime returns the time with which px tail begins a line. A terminal also gets the date, unless that is today.
+func tailTime(c *cli.Context, unixMilli int64) string {
+	at, today := timeInUserZone(c, unixMilli), timeInUserZone(c, time.Now().UnixMilli())
+	if at.Format(time.DateOnly) != today.Format(time.DateOnly) && cmdline.IsTerminal(c.App.Writer) {
+		return at.Format("2006-01-02 15:04 ")
+	}
+	return at.Format("15:04 ")
 }
 
-// printRecordAt is like printRecord, but reports pos as the position. For a reassembled message, pos is that of the
-// last part.
-func printRecordAt(c *cli.Context, pos comms.Position, prefix, room string, r comms.Record) (err error) {
-	at, author := timeInUserZone(c, r.Time), markup.Clean(r.User)
+// printRecord prints a message or topic, and begins each line with before. With --json, it prints an object with the
+// position pos, which for a reassembled message is that of the last part.
+func printRecord(c *cli.Context, pos comms.Position, before, room string, r comms.Record) (err error) {
+	author := markup.Clean(r.User)
 	if r.Taken {
 		author += "?"
 	}
@@ -186,9 +195,12 @@ func printRecordAt(c *cli.Context, pos comms.Position, prefix, room string, r co
 		}
 		return json.NewEncoder(c.App.Writer).Encode(object)
 	case r.Kind == comms.KindTopic:
-		_, err = fmt.Fprintf(c.App.Writer, "%s%s * %s set the topic: %s\n", prefix, at.Format("15:04"), author, markup.Clean(r.Content))
+		_, err = fmt.Fprintf(c.App.Writer, "%s* %s set the topic: %s\n", before, author, markup.Clean(r.Content))
 	default:
-		_, err = fmt.Fprintln(c.App.Writer, prefix+strings.ReplaceAll(textio.FormatMessage(at, author, r.Content), "\n", "\n"+prefix))
+		if to, text, isReply := r.Answer(); isReply && cmdline.IsTerminal(c.App.Writer) {
+			author, r.Content = fmt.Sprintf("%s (to %s #%d)", author, to.User, to.Seq), text
+		}
+		_, err = fmt.Fprintln(c.App.Writer, textio.FormatRecord(before, author, r))
 		printDownloadHint(c, room, r)
 	}
 	return err

@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -107,8 +106,7 @@ func handleInboxEvent(c *cli.Context, user string, e bot.Event) (err error) {
 	default:
 		text = fmt.Sprintf("(%s of #%d) %s", e.Type, e.Seq, text)
 	}
-	line := textio.FormatMessage(timeInUserZone(c, e.Time), markup.Clean(e.User), text)
-	_, err = fmt.Fprintln(c.App.Writer, room+strings.ReplaceAll(line, "\n", "\n"+room))
+	_, err = fmt.Fprintln(c.App.Writer, textio.FormatWithPrefix(room+tailTime(c, e.Time), markup.Clean(e.User), text))
 	return err
 }
 
@@ -124,7 +122,8 @@ func tailDirect(c *cli.Context) error {
 	}
 	defer s.Close()
 	printMessage := func(m client.Message) error {
-		return printRecord(c, "#"+comms.RoomTitle(m.Room, user)+" ", m.Room, m.Record)
+		before := "#" + comms.RoomTitle(m.Room, user) + " " + tailTime(c, m.Time)
+		return printRecord(c, comms.Position{Seq: m.Seq, Epoch: m.Epoch}, before, m.Room, m.Record)
 	}
 	if !c.Bool("no-follow") {
 		return pipe.TailDirect(c.Context, s, pipe.DirectOptions{User: user, Count: c.Int("count"), Notices: c.App.ErrWriter, Print: printMessage})

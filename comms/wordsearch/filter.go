@@ -24,6 +24,7 @@ func ScanPeriod(words comms.WordQuery) (since, until int64) {
 type Filter struct {
 	query   comms.WordQuery
 	terms   []term
+	authors []string
 	literal *comms.Finder // nil if substrings do not match
 	folded  []byte        // reused for each text
 	joined  []byte        // folded without the markers that clients may hide; empty if it has no markers
@@ -31,7 +32,7 @@ type Filter struct {
 
 // NewFilter returns the filter for the fields Text and Words of a comms.SearchRoom.
 func NewFilter(text string, words comms.WordQuery) *Filter {
-	f := &Filter{query: words, terms: parseTerms(words.Terms)}
+	f := &Filter{query: words, terms: parseTerms(words.Terms), authors: strings.Fields(words.Authors)}
 	if f.isLiteral() {
 		f.literal = comms.NewFinder(text)
 	} else if words.Literal != "" {
@@ -58,7 +59,7 @@ func (f *Filter) Matches(r comms.Record) bool {
 func (f *Filter) meetsConditions(r *comms.Record) bool {
 	q := &f.query
 	inPeriod := (q.Since == 0 || r.Time >= q.Since) && (q.Until == 0 || r.Time < q.Until)
-	byAuthor := q.Author == "" || r.User == q.Author
+	byAuthor := (q.Author == "" || r.User == q.Author) && (len(f.authors) == 0 || slices.Contains(f.authors, r.User))
 	return inPeriod && byAuthor && (!q.Link || hasLink(r)) && (!q.File || hasFile(r))
 }
 
@@ -66,9 +67,10 @@ func hasLink(r *comms.Record) bool {
 	return strings.Contains(r.Content, "://") && linktext.Find(r.Content) != nil
 }
 
+// hasFile reports whether a record is a file or its comment, which clients display as one message.
 func hasFile(r *comms.Record) bool {
-	_, ok := r.Fields.File()
-	return ok
+	_, isFile := r.Fields.File()
+	return isFile || len(r.Fields.Files()) > 0
 }
 
 // hasTerms reports whether text contains all terms.

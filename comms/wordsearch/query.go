@@ -3,6 +3,7 @@ package wordsearch
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -66,31 +67,60 @@ func valueOf(prefix, token string) string {
 	return token[len(prefix):]
 }
 
-// AuthorFilter returns the value of a query's from: filter without quotes, or "" if it has none.
-func AuthorFilter(typed string) (value string) {
+// AuthorFilters returns the values of a query's from: filters without quotes.
+func AuthorFilters(typed string) (values []string) {
 	for _, token := range splitQuery(typed) {
-		value = cmp.Or(authorOf(token), value)
+		if value := unquoted(authorOf(token)); value != "" {
+			values = append(values, value)
+		}
 	}
-	return strings.TrimSpace(strings.Trim(value, quotes))
+	return values
 }
 
-// WithAuthor replaces the value of a query's from: filter with a username.
-func WithAuthor(typed, user string) string {
+func unquoted(value string) string { return strings.TrimSpace(strings.Trim(value, quotes)) }
+
+// AuthorFilter returns the last of the AuthorFilters, which the user may still be typing, or "" if there is none.
+func AuthorFilter(typed string) string {
+	if values := AuthorFilters(typed); values != nil {
+		return values[len(values)-1]
+	}
+	return ""
+}
+
+// WithAuthor replaces one of the AuthorFilters with a username.
+func WithAuthor(typed, value, user string) string {
 	tokens := splitQuery(typed)
 	for i, token := range tokens {
-		if authorOf(token) != "" {
+		if unquoted(authorOf(token)) == value {
 			tokens[i] = token[:len(authorPrefix)] + user
 		}
 	}
 	return strings.Join(tokens, " ")
 }
 
+// Username returns the user whom the value of a from: filter names. isValid is false if only a display name can match.
+func Username(value string) (user string, isValid bool) {
+	user = strings.TrimPrefix(strings.ToLower(unquoted(value)), "@")
+	return user, comms.CheckUserName(user) == nil
+}
+
+// addAuthor adds an alternative author. A single one goes into the field that the shards' index covers.
+func (q *Query) addAuthor(user string) {
+	earlier := cmp.Or(q.Words.Authors, q.Words.Author)
+	switch {
+	case earlier == "":
+		q.Words.Author = user
+	case !slices.Contains(strings.Fields(earlier), user):
+		q.Words.Author, q.Words.Authors = "", earlier+" "+user
+	}
+}
+
 // addFilter applies the token name:value, and reports whether it is a filter.
 func (q *Query) addFilter(name, value string, now time.Time) bool {
 	switch name {
 	case "from":
-		if user := strings.TrimPrefix(strings.Trim(value, quotes), "@"); comms.CheckUserName(user) == nil {
-			q.Words.Author = user
+		if user, isValid := Username(value); isValid {
+			q.addAuthor(user)
 			return true
 		}
 	case "in":
@@ -156,6 +186,9 @@ func (q Query) Request() comms.SearchRoom {
 		}
 		return request
 	}
+	if q.Words.Authors != "" { // A shard that ignores this key would otherwise find no condition, and search for Text.
+		q.Words.Since = max(q.Words.Since, 1)
+	}
 	return comms.SearchRoom{Text: "*", Words: q.Words, Since: since} // Text is required, but Words replaces it.
 }
 
@@ -166,11 +199,11 @@ func (q Query) Matcher() func(comms.Record) bool {
 		filter = NewFilter("", q.Words)
 	}
 	return func(r comms.Record) bool {
-		if q.Words.Literal != "" && filter.literal.In(r.Content) {
+		to, text, _ := r.Answer()
+		r.Content = text // The reference with which a reply begins is not the user's text.
+		if q.Words.Literal != "" && filter.literal.In(text) {
 			return true
 		}
-		to, text, _ := r.Answer()
-		r.Content = text // Clients hide the reference with which a reply begins.
 		isWantedReply := q.RepliesTo == 0 || to.Seq == q.RepliesTo
 		return isWantedReply && (filter == nil || filter.Matches(r))
 	}

@@ -124,3 +124,30 @@ func TestWordsDoNotMatchTheReferenceOfAReply(t *testing.T) {
 		}
 	}
 }
+
+func TestSeveralAuthorsAndFileComments(t *testing.T) {
+	records := []comms.Record{
+		{User: "ada", Time: 1000, Content: "plan"},
+		{User: "bob", Time: 1000, Content: "plan", Fields: comms.Fields("").WithFiles([]uint64{1})},
+		{User: "cy", Time: 1000, Content: "plan"},
+	}
+	for typed, want := range map[string]string{
+		"from:ada from:bob":              "ada bob",
+		"plan from:@CY from:ada from:cy": "ada cy",
+		"from:ada from:ada":              "ada",
+		"from:ada from:bob other":        "",
+		"has:file plan":                  "bob",
+	} {
+		request := Parse(typed, time.Now()).Request()
+		filter := NewFilter(request.Text, request.Words)
+		var found []string
+		for _, r := range records {
+			if filter.Matches(r) {
+				found = append(found, r.User)
+			}
+		}
+		if got := strings.Join(found, " "); got != want {
+			t.Errorf("%s: got %q, want %q", typed, got, want)
+		}
+	}
+}

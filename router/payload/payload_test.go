@@ -184,3 +184,25 @@ func BenchmarkRead(b *testing.B) {
 		})
 	}
 }
+
+func TestOnlyUploadedLogsAreLiteral(t *testing.T) {
+	const file = "--x\r\nContent-Disposition: form-data; name=\"f\"; filename=\"a\"\r\n\r\n+```\r\n--x--\r\n"
+	for _, c := range []struct {
+		method, head, body, want string
+		isLiteral                bool
+	}{
+		{"PUT", "/hook/S", "rm *a*", "rm *a*", true},
+		{"PUT", "/hook/S\nTitle: Build", "rm *a*", "Build\nrm *a*", true},
+		{"PUT", "/hook/S?markdown=yes&title=Build", "*a*", "*Build*\n*a*", false},
+		{"PUT", "/hook/S\nContent-Type: text/markdown", "*a*", "*a*", false},
+		{"PUT", "/hook/S", `{"text":"*a*"}`, "*a*", false},
+		{"POST", "/hook/S" + form, "*a*", "*a*", false},
+		{"POST", "/hook/S\nContent-Type: multipart/form-data; boundary=x", file, "a:\n+```", true},
+	} {
+		req := post(c.head)
+		req.Method = c.method
+		if n := read(t, req, []byte(c.body)); n.Text != c.want || n.Literal != c.isLiteral {
+			t.Errorf("%s %q: got %q and Literal %t, want %q and %t", c.method, c.head, n.Text, n.Literal, c.want, c.isLiteral)
+		}
+	}
+}

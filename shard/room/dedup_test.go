@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -39,5 +40,26 @@ func TestDedupHashesLongTexts(t *testing.T) {
 	}
 	if got, want := s.play(long+"+ "+long+"*"), "a="+long[1:]+" a!"+long[1:]; got != want {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestResendMayDifferInLiteralField(t *testing.T) {
+	reply := comms.Answer{Seq: 1}.Fields().WithInThread()
+	for _, text := range []string{"short", strings.Repeat("long", maxKeptText)} {
+		for _, fields := range []comms.Fields{"", reply} {
+			formatted := joinMessage(roomlog.Record{Seq: 2}, text, fields)
+			literal := joinMessage(roomlog.Record{Seq: 2}, text, fields.WithLiteral(true))
+			for _, pair := range [][2]roomlog.Record{{formatted, literal}, {literal, formatted}, {literal, literal}} {
+				stored, resent := pair[0], pair[1]
+				m := &Message{Record: stored}
+				m.dropText()
+				if !m.matches(&resent) || *m.ackFor(&resent) != stored {
+					t.Errorf("%.60q is not acknowledged as %.60q", resent.Content, stored.Content)
+				}
+				if other := joinMessage(resent, text+"!", fields.WithLiteral(true)); m.matches(&other) {
+					t.Errorf("%.60q is a duplicate of %.60q", other.Content, stored.Content)
+				}
+			}
+		}
 	}
 }

@@ -3,6 +3,7 @@ package room
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -81,7 +82,8 @@ func WithText(change, message *roomlog.Record) roomlog.Record {
 		return filled
 	}
 	words, fields, _ := comms.SplitContent(change.Content)
-	filled.Content = comms.JoinContent(words, fact.Fields().WithAddedMentions(fields.AddedMentions()))
+	prefix := strings.TrimSuffix(fact.Value, message.Body())
+	filled.Content = comms.JoinContent(words, fact.Fields().WithAddedMentions(fields.AddedMentions()).WithReplyPrefix(prefix))
 	return filled
 }
 

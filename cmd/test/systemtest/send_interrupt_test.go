@@ -55,7 +55,7 @@ func TestInterruptedSendReportsLastStoredLine(t *testing.T) {
 		want   string
 	}{
 		"all":  {false, `^px: interrupted: everything up to line 1 of the input is stored\n$`},
-		"some": {true, `^px: interrupted: everything up to line 1 of the input is stored; \d+ messages not acknowledged and possibly not stored; IDs: \S+( \S+){50,}\n$`},
+		"some": {true, `^px: interrupted: everything up to line 1 of the input is stored; \d+ messages not acknowledged and possibly not stored; IDs: \S+ to \S+\n$`},
 	} {
 		for pause := 20 * time.Millisecond; ; pause *= 4 { // Input is sent shortly after it is read.
 			log, code := interrupt(c.freeze, pause)
