@@ -144,9 +144,8 @@ func (s State) namesRecipients(list, room string) bool {
 	names, recipients := strings.Split(list, ","), s.Recipients(room)
 	isMissing := func(user string) bool {
 		return !slices.ContainsFunc(names, func(name string) bool {
-			typed := displayname.Fold(strings.TrimSpace(name))
-			isDisplayed := typed == displayname.Fold(s.Profiles.Name(user)) || typed == displayname.Fold(s.Profiles.ShortName(user))
-			return NormalizeUser(name) == user || isDisplayed
+			displayed := []string{displayname.Fold(s.Profiles.Name(user)), displayname.Fold(s.Profiles.ShortName(user))}
+			return NormalizeUser(name) == user || slices.Contains(displayed, displayname.Fold(strings.TrimSpace(name)))
 		})
 	}
 	return len(names) == len(recipients) && !slices.ContainsFunc(recipients, isMissing)

@@ -22,7 +22,7 @@ func FuzzExcerpts(f *testing.F) {
 		if !utf8.ValidString(text) || !utf8.ValidString(query) {
 			t.Skip()
 		}
-		start := fold(text)
+		start := fold(comms.Record{Kind: comms.KindMessage}, text)
 		if !strings.HasPrefix(text, start) || len(start) > foldBytes || strings.Count(start, "\n") >= foldLines {
 			t.Errorf("fold(%q) = %q", text, start)
 		}

@@ -24,9 +24,11 @@ func editCommand() *cli.Command {
 		UsageText: "px edit [OPTIONS] ROOM NUMBER TEXT\nexample: px edit --user ada general 1234 Hello there\n" +
 			"example: df -h | px edit --user ada general 1234 -",
 		Description: "Only the author can edit a message. Messages that were sent by guests cannot be edited. NUMBER is the message " +
-			"number, which px search prints on a terminal, and px tail --json under the key \"seq\". To see message numbers in px client, press Alt-S. Put all flags before TEXT.\n\n" +
+			"number, which px search prints on a terminal, and px tail --json under the key \"seq\". " +
+			"To see message numbers in px client, press Alt-S. Put all flags before TEXT.\n\n" +
 			"If TEXT is \"-\", all of standard input is the new text. If the input is empty, px edit exits with status 1 " +
-			"and changes nothing. To store a hyphen, put the argument \"--\" before ROOM. A message that was piped to px send stays literal, and any other stays formatted.",
+			"and changes nothing. To store a hyphen, put the argument \"--\" before ROOM. " +
+			"A message that was piped to px send stays literal, and any other stays formatted.",
 		Flags: []cli.Flag{cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag()},
 		Action: func(c *cli.Context) error {
 			if c.Args().Len() < 3 || userOrBot(c) == "" {

@@ -14,7 +14,8 @@ func reactCommand() *cli.Command {
 	return &cli.Command{
 		Name: "react", Usage: "add or remove an emoji reaction", UsageText: "px react [OPTIONS] ROOM NUMBER EMOJI\nexample: px react --user ada general 1234 :thumbsup:",
 		Description: "EMOJI is an emoji character, or an emoji name such as :thumbsup:. Adding the same reaction twice has no effect. NUMBER is the message " +
-			"number, which px search prints on a terminal, and px tail --json under the key \"seq\". px tail --json also prints each message's reactions. Put all flags before EMOJI.",
+			"number, which px search prints on a terminal, and px tail --json under the key \"seq\". " +
+			"px tail --json also prints each message's reactions. Put all flags before EMOJI.",
 		Flags: []cli.Flag{
 			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "react as user `NAME` (required)"), keyFlag(),
 			cmdline.BoolFlag("remove", "remove the reaction"),

@@ -24,12 +24,14 @@ func roomsCommand() *cli.Command {
 		Description: "An external user gets the account's own rooms instead.\n\n" +
 			"--json prints an array of objects with the keys \"name\" and \"description\" (the topic), " +
 			"and \"title\" and \"archived\" if they are set.\n\n" +
-			"--mine lists the rooms and conversations of --user, $PX_USER or the username last used in px client, and marks nothing as read. " +
-			"With --json, each object then has the keys \"name\", \"label\" (such as #general or @bob), \"title\" (the name that clients " +
-			"display), \"unread\", \"mentions\" and \"activity\" (mentions and direct messages), and \"muted\" and \"archived\" if they are set.",
+			"--mine lists the rooms and conversations of --user, $PX_USER or the username last used in px client, " +
+			"and marks nothing as read. With --json, each object then has the keys \"name\", " +
+			"\"label\" (such as #general or @bob), \"title\" (the name that clients display), \"unread\", \"mentions\" " +
+			"and \"activity\" (mentions and direct messages), and \"muted\" and \"archived\" if they are set.",
 		Flags: append([]cli.Flag{
 			routerFlag(), cmdline.StringFlag("prefix", "", "list only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print a JSON array"),
-			&cli.BoolFlag{Name: "mine", Usage: "list your rooms, also private ones, with unread and mention counts", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "mine", Usage: "list your rooms, also private ones, with unread and mention counts",
+				DisableDefaultText: true},
 			keyFlag(),
 		}, privateQueryFlags()...),
 		Action: func(c *cli.Context) error {

@@ -52,7 +52,9 @@ func runOwnRooms(c *cli.Context, prefix string) error {
 		if err != nil {
 			return err
 		}
-		rooms = slices.DeleteFunc(rooms, func(r ownRoom) bool { return !strings.HasPrefix(strings.TrimPrefix(r.Label, "#"), prefix) })
+		rooms = slices.DeleteFunc(rooms, func(r ownRoom) bool {
+			return !strings.HasPrefix(strings.TrimPrefix(r.Label, "#"), prefix)
+		})
 		if c.Bool("json") {
 			return printJSON(c, rooms)
 		}

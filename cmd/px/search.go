@@ -24,7 +24,9 @@ import (
 
 func searchCommand() *cli.Command {
 	return &cli.Command{
-		Name: "search", Usage: "search the messages of one room or all rooms", UsageText: "px search ROOM TEXT [OPTIONS]\n   px search --all TEXT [OPTIONS]\nexample: px search general lunch\nexample: px search @bob contract",
+		Name: "search", Usage: "search the messages of one room or all rooms",
+		UsageText: "px search ROOM TEXT [OPTIONS]\n   px search --all TEXT [OPTIONS]\n" +
+			"example: px search general lunch\nexample: px search @bob contract",
 		Description: "Prints the matching messages and topic changes, newest first. A message matches if it contains all the words of TEXT, in any order. " +
 			"A search word also matches longer words that begin with it. Case and accents are ignored. When the search ends, px " +
 			"reports on standard error how much of the history it searched. px search exits with status 1 if nothing matches.\n\n" +
@@ -34,8 +36,8 @@ func searchCommand() *cli.Command {
 			"Repeat from: or in: to match any of several users or rooms.\n\n" +
 			"px search also prints every message that contains the whole of TEXT as a substring, treating any filters as plain text. Filters therefore do not make px search faster.\n\n" +
 			"--all searches all public rooms, or an external user's own rooms, and prints the matches room by room. " +
-			"With --user, it also searches the private rooms that in: names, such as in:board or in:@bob, and with in:* all of them. " +
-			"It is an error if px cannot search a room that in: names.\n\n" +
+			"With --user, it also searches the private rooms that in: names, such as in:board or in:@bob, " +
+			"and with in:* all of them. It is an error if px cannot search a room that in: names.\n\n" +
 			"@NAME in place of ROOM is your direct conversation with that user. " +
 			"On a terminal, each match has the number that px edit and px react require.\n\n" +
 			"--json prints the same objects as px tail --json. If TEXT looks like a flag, put the argument \"--\" before ROOM. " +

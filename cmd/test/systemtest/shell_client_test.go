@@ -258,7 +258,8 @@ func TestSearchAndTailUnderstandRoomNames(t *testing.T) {
 			t.Errorf("px %s: got status %d and %q, want %d and %q", c.args, code, out+errs, c.code, c.want)
 		}
 	}
-	if _, errs, code := bob.try("", "search", "--all", "in:"+board, "quokka"); code != exitFailed || !strings.Contains(errs, "cannot search") {
+	_, errs, code := bob.try("", "search", "--all", "in:"+board, "quokka")
+	if code != exitFailed || !strings.Contains(errs, "cannot search") {
 		t.Errorf("a search of another user's room: status %d: %s", code, errs)
 	}
 }
@@ -283,10 +284,11 @@ func TestEditHasItsTextWithoutReplyPrefix(t *testing.T) {
 func TestTerminalGetsDatesAndNumbers(t *testing.T) {
 	dir, then := t.TempDir(), time.Date(2020, 3, 4, 12, 0, 0, 0, time.UTC).UnixMilli()
 	to := comms.Answer{User: "ada", Seq: 1}
+	reply := comms.JoinContent(to.Content("yes"), to.Fields())
 	storeRecords(t, dir, []roomlog.Record{
 		{Room: "old", Kind: roomlog.KindCreated, Time: then},
 		{Room: "old", Seq: 1, Kind: roomlog.KindMessage, User: "ada", ID: "1", Time: then, Content: "lunch?"},
-		{Room: "old", Seq: 2, Kind: roomlog.KindAnswer, User: "bob", ID: "2", Time: then, Content: comms.JoinContent(to.Content("yes"), to.Fields())},
+		{Room: "old", Seq: 2, Kind: roomlog.KindAnswer, User: "bob", ID: "2", Time: then, Content: reply},
 	})
 	startShard(t, dir, "s1")
 	t.Parallel()
