@@ -33,7 +33,7 @@ func searchCommand() *cli.Command {
 			"To match an exact phrase, put it in double quotes inside TEXT. TEXT may also contain the filters from:NAME, in:ROOM (with --all), has:link, has:file, " +
 			"on:DATE, before:DATE and after:DATE. NAME is a username, \"me\", or a full display name in double quotes. " +
 			"DATE is YYYY-MM-DD, \"today\" or \"yesterday\". before: and after: exclude the messages sent on DATE. " +
-			"Repeat from: or in: to match any of several users or rooms.\n\n" +
+			"Repeat from: or in: to match any of several users or rooms. has:file also matches a file's comment.\n\n" +
 			"px search also prints every message that contains the whole of TEXT as a substring, treating any filters as plain text. Filters therefore do not make px search faster.\n\n" +
 			"--all searches all public rooms, or an external user's own rooms, and prints the matches room by room. " +
 			"With --user, it also searches the private rooms that in: names, such as in:board or in:@bob, " +
