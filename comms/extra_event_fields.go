@@ -40,21 +40,33 @@ func (f Fields) With(name, value string) Fields {
 // JoinContent returns the stored form of a record of a newer kind: one JSON object with the readable description in
 // "c", followed by the fields.
 func JoinContent(description string, fields Fields) string {
-	object := string(appendString([]byte(`{"c":`), description))
+	var scratch [256]byte // Most records fit, and then only the result is allocated.
+	object := appendString(append(scratch[:0], `{"c":`...), description)
 	if fields != "" {
-		object += "," + string(fields)
+		object = append(append(object, ','), fields...)
 	}
-	return object + "}"
+	return string(append(object, '}'))
 }
 
 // SplitContent reverses JoinContent. If content has another format, ok is false.
 func SplitContent(content string) (description string, fields Fields, ok bool) {
+	if text, isPipedLine := cutPipedLine(content); isPipedLine {
+		return text, onlyLiteral, true
+	}
 	members, err := scanObject([]byte(content), nil)
 	if err != nil {
 		return "", "", false
 	}
 	description = stringMember(members, "c")
 	return description, fieldsWithout(members, func(name string) bool { return name == "c" }), description != ""
+}
+
+// cutPipedLine is the allocation-free path of SplitContent for a literal message without escapes or other fields.
+func cutPipedLine(content string) (text string, ok bool) {
+	text, hasStart := strings.CutPrefix(content, `{"c":"`)
+	text, hasEnd := strings.CutSuffix(text, `",`+string(onlyLiteral)+"}")
+	hasEscapes := strings.Contains(text, `"`) || strings.Contains(text, `\`)
+	return text, hasStart && hasEnd && text != "" && !hasEscapes
 }
 
 // fieldsWithout encodes the JSON members for which exclude returns false.

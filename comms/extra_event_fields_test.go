@@ -84,3 +84,13 @@ func TestResponseEchoesTagOfAnyCommand(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestLiteralContentRoundTrips(t *testing.T) {
+	for _, fields := range []Fields{onlyLiteral, Fields("").With("kind", "x").WithLiteral(true)} {
+		for _, text := range []string{"rm *a*", `say "hi"`, `C:\dir`, "a\n\tb"} {
+			if gotText, gotFields, ok := SplitContent(JoinContent(text, fields)); gotText != text || gotFields != fields || !ok {
+				t.Errorf("%q with %s: got %q, %s, %t", text, fields, gotText, gotFields, ok)
+			}
+		}
+	}
+}
