@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -30,9 +31,11 @@ func (c *Controller) trimConversations(joined string) {
 func (c *Controller) joinPersonalRoom() {
 	c.st.Personal, c.reads = c.st.Personal.Remembered(), readMarks{core: c.core} // discard the previous login's data
 	c.pushFailure, c.joinedRooms = "", joinedRooms{}
-	c.problems, c.input.rooms = ProblemChecks{}, roomListLoading{giveUpAt: time.Now().Add(PageTimeout)}
+	c.problems, c.input.rooms = problemChecks{}, roomListLoading{giveUpAt: time.Now().Add(PageTimeout)}
 	c.resetPeople()
 	switch {
+	case c.opts.NamedRoomsOnly:
+		c.input.rooms = roomListLoading{}
 	case !c.session.Own():
 		c.st.Personal = state.Personal{} // guests have no ignore list
 	case !c.login.newName, c.st.Server.External:
@@ -90,8 +93,12 @@ func (c *Controller) reloadPersonalRoom(outdated state.Personal) {
 // openPrivateNamesake opens the user's private room "board" if the input has failed because no public room has that name.
 // A name from the command line is tried before the private rooms are known.
 func (c *Controller) openPrivateNamesake() {
-	d, room := c.st.Pending.Destination(), c.st.ResolveRoom(c.missingRoom)
+	d := c.st.Pending.Destination()
+	room, tie := c.st.FindRoom(c.missingRoom)
 	isAwaited := d.Phase() == pending.PhaseFailed && d.Label == "#"+c.missingRoom
+	if isAwaited && tie != nil {
+		c.Fail("%v", tie)
+	}
 	if !isAwaited || !comms.IsPrivate(room) || c.opts.Browser {
 		return
 	}
@@ -120,7 +127,7 @@ func (c *Controller) joinPrivateRooms() {
 		case out && !c.st.Personal.IsIn(r.Name):
 			*c.st = c.st.Leave(r.Name)
 		case r.Joined: // joined while the account's room list was still loading
-			ShareJoined(c.st.Personal, r.Name, c.effects, c.session)
+			c.shareJoined(r.Name)
 		case c.joinsAtLogin(r):
 			c.join(r.Name)
 		}
@@ -130,7 +137,10 @@ func (c *Controller) joinPrivateRooms() {
 // applyPersonalRoomEvent handles an event of the user's personal room. It returns false for other events.
 func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	before := c.st.Personal
-	steps := Follow(&c.follower, c.st, e)
+	steps := c.follower.Apply(state.RoomOf(e), e, c.st)
+	if steps.Fact.Key != "" {
+		*c.st = c.st.WithReceivedFact(steps.Fact)
+	}
 	if !steps.IsPersonal {
 		return false
 	}
@@ -173,7 +183,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	c.applyPreference(fact)
 	c.search.applyRecord(m)
 	c.mergeSavedState(fact)
-	ReportIgnored(*c.st, fact, c.Say)
+	c.reportIgnored(fact)
 	if m.User != c.st.User && fact.Value != "" {
 		sender, text := m.User+c.st.Profiles.Get(m.User).ExternalMark(), "sent you a direct message"
 		if room := fact.PrivateRoom(); group.HasName(room) {
@@ -240,7 +250,7 @@ func (c *Controller) forgetIfHidden(room string) {
 // accountRequiredText returns the notice that private rooms require an account, with the command that gets the
 // current user one. A guest name assigned by the router cannot be registered.
 func (c *Controller) accountRequiredText() string {
-	if c.persist.saver == nil {
+	if c.persist.saver == nil && c.opts.RegisterWith == "" {
 		return AccountRequired + c.st.Advice("use /connect", "sign out") + " to choose a username"
 	}
 	return c.registerText()
@@ -248,7 +258,11 @@ func (c *Controller) accountRequiredText() string {
 
 // registerText returns the notice that private rooms require the user to register the current name.
 func (c *core) registerText() string {
-	return c.st.Advice(AccountRequiredText("/register"), AccountRequired+"register "+state.InAccountPanel)
+	return AccountRequired + c.registerAdvice()
+}
+
+func (c *core) registerAdvice() string {
+	return c.st.Advice("register with "+cmp.Or(c.opts.RegisterWith, "/register"), "register "+state.InAccountPanel)
 }
 
 // Write opens a direct conversation and posts a record there.
