@@ -50,7 +50,8 @@ func (p *lineClient) printMessage(m client.Message) {
 		text += fmt.Sprintf("\nvote or withdraw: /vote #%d NUMBER", m.Seq)
 	}
 	defer p.notePrinted(m.Room, m.Seq)
-	for _, row := range strings.Split(textio.FormatWithPrefix(p.prefix(m.Room)+" ", p.author(m.Record), text), "\n") {
+	printed := comms.Record{Content: text, Fields: m.Fields}
+	for _, row := range strings.Split(textio.FormatRecord(p.prefix(m.Room)+" ", p.author(m.Record), printed), "\n") {
 		p.print("%s", row)
 	}
 }
@@ -69,5 +70,6 @@ func (p *lineClient) printNumbered(before, room string, rec comms.Record) {
 	before += fmt.Sprintf("%s %d ", p.prefix(room), rec.Seq)
 	author := p.author(rec)
 	defer p.notePrinted(room, rec.Seq)
-	p.print("%s", textio.FormatWithPrefix(before, author, strings.ReplaceAll(rec.Content, "\n", " / ")))
+	rec.Content = strings.ReplaceAll(rec.Content, "\n", " / ")
+	p.print("%s", textio.FormatRecord(before, author, rec))
 }
