@@ -59,6 +59,18 @@ func (f Fields) WithAddedMentions(users []string) Fields {
 	return f.With(fieldMentions, strings.Join(users, " "))
 }
 
+// fieldReplyPrefix is the field of an edit's record that has the reference with which the edited reply begins. The new
+// text alone cannot tell, because any message may begin like a reply.
+const fieldReplyPrefix = "reply_prefix"
+
+// WithReplyPrefix returns the fields of an edit's record with the reference of the edited reply, if prefix is not empty.
+func (f Fields) WithReplyPrefix(prefix string) Fields {
+	if prefix == "" {
+		return f
+	}
+	return f.With(fieldReplyPrefix, prefix)
+}
+
 // ChangesMessages reports whether a record with these fields edits or deletes messages, or reacts to one.
 func (f Fields) ChangesMessages() bool {
 	if strings.HasPrefix(string(f), changeFieldsPrefix) { // Fast path: clients check many records on every redraw.
@@ -74,11 +86,16 @@ const changeFieldsPrefix = `"kind":"` + KindSet + `","key":"` + FactMessage
 // WithChange returns the fields with the message marked as ChangeEdited or ChangeDeleted.
 func (f Fields) WithChange(change string) Fields { return f.With(fieldChange, change) }
 
-// WithText returns the message with its text replaced; "" deletes it. An edited message keeps its reactions and files, and an
-// edited reply still refers to the same message. A reply that is kept in its thread stays there, also when deleted.
+// WithText returns the message with its text replaced; "" deletes it. An edited message keeps its reactions and files, and
+// stays literal. An edited reply still refers to the same message. A reply that is kept in its thread stays there, also
+// when deleted.
 func (r Record) WithText(text string) Record {
 	isInThread, isForEveryone, isByBot := r.Fields.InThread(), r.Fields.Everyone(), r.Fields.Bot()
+	isLiteral := r.Fields.Literal()
 	r = r.replaceText(text)
+	if isLiteral && text != "" {
+		r.Fields = r.Fields.WithLiteral(true)
+	}
 	if isForEveryone && MentionsEveryone(text) {
 		r.Fields = r.Fields.WithEveryone()
 	}
