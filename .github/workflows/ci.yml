@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     # .ci/install uses Debian's packages, and the fault tests need root, namespaces and loop devices.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     timeout-minutes: 60
     strategy:

@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: '1.27'
       - run: scripts/fuzz 2m
       - if: failure()
         uses: actions/upload-artifact@v4

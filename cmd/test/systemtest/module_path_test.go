@@ -23,7 +23,7 @@ func TestSoakChangedModulePath(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"main.go": releasedReader,
-		"go.mod":  "module reader\n\ngo 1.26\n\nrequire positivity-exchange v0.0.0\n\nreplace positivity-exchange => ../former\n",
+		"go.mod":  "module reader\n\ngo 1.27\n\nrequire positivity-exchange v0.0.0\n\nreplace positivity-exchange => ../former\n",
 	} {
 		if err := os.WriteFile(filepath.Join(program, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

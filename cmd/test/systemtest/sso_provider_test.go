@@ -18,7 +18,7 @@ import (
 
 const (
 	// oidcProvider is a certified OpenID Connect provider, which npm downloads for the tests.
-	oidcProvider = "oidc-provider@9.16.1"
+	oidcProvider = "oidc-provider@9.17.0"
 	clientSecret = "client/secret+with=signs"
 )
 

@@ -14,7 +14,7 @@ import (
 )
 
 // axeCore is the accessibility checker, which npm downloads for the test.
-const axeCore = "axe-core@4.14.1"
+const axeCore = "axe-core@4.14.2"
 
 // installFromNPM returns a new directory that has packages in node_modules. It skips the test if npm is missing.
 func installFromNPM(t *testing.T, names ...string) string {

@@ -21,7 +21,6 @@ let clock = 0
 Date.now = () => trueTime() + clock * 1000
 
 function newProvider() {
-	// Calling export() on a freshly generated key deadlocks Node.js 20 if a garbage collection runs during the call.
 	const key = generateKeyPairSync('rsa', {modulusLength: 2048, privateKeyEncoding: {format: 'jwk'}}).privateKey
 	const created = new Provider(issuer, {
 		clients: [{client_id: 'px', client_secret: clientSecret, redirect_uris: [redirectURL]}],
