@@ -34,8 +34,11 @@ type asset struct {
 // newAsset compresses a file.
 func newAsset(contentType string, content []byte) (asset, error) {
 	var gzipped bytes.Buffer
-	w := gzip.NewWriter(&gzipped)
-	_, err := w.Write(content)
+	w, err := gzip.NewWriterLevel(&gzipped, gzip.BestCompression)
+	if err != nil {
+		return asset{}, err
+	}
+	_, err = w.Write(content)
 	err = errors.Join(err, w.Close())
 	return asset{contentType, content, gzipped.Bytes()}, err
 }
