@@ -14,7 +14,7 @@ func (s *Session) NewDeviceCode(ctx context.Context) (code string, err error) {
 	user := s.User()
 	code = comms.NewDeviceCode()
 	command := comms.ChangeName{User: user, Do: comms.AddCode, Code: comms.HashDeviceCode(user, code), Tag: newTag()}
-	_, err = ask[comms.Done](ctx, s, &query{request: request{command: command, tag: command.Tag}, mutating: true})
+	_, err = ask[comms.Done](ctx, s, &query{command: command, tag: command.Tag, mutating: true})
 	return code, err
 }
 
@@ -38,7 +38,7 @@ func (s *Session) DevicesOf(ctx context.Context, name string) ([]comms.Device, e
 // operators may list those.
 func (s *Session) RemainingWebhooks(ctx context.Context, name string) ([]comms.Device, error) {
 	command := comms.ListDevices{User: name, Remaining: true, Tag: newTag()}
-	answer, err := ask[comms.DeviceList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	answer, err := ask[comms.DeviceList](ctx, s, &query{command: command, tag: command.Tag})
 	return answer.Remaining, err
 }
 
@@ -51,7 +51,7 @@ func (s *Session) Recoveries(ctx context.Context) ([]comms.Recovery, error) {
 // listDevices fetches an account's devices, webhooks and push target from a router.
 func (s *Session) listDevices(ctx context.Context, name string) (comms.DeviceList, error) {
 	command := comms.ListDevices{User: name, Tag: newTag()}
-	return ask[comms.DeviceList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	return ask[comms.DeviceList](ctx, s, &query{command: command, tag: command.Tag})
 }
 
 // RemoveDevice revokes a device or webhook of the user's account, by its name in Devices. Within seconds its sessions
@@ -65,7 +65,7 @@ func (s *Session) RemoveDevice(ctx context.Context, name string) error {
 		return fmt.Errorf("%s has no device named %s", s.User(), name) // The server would treat it as already removed.
 	}
 	command := comms.ChangeName{User: s.User(), Do: comms.RemoveKey, Device: name, Tag: newTag()}
-	_, err = ask[comms.Done](ctx, s, &query{request: request{command: command, tag: command.Tag}, mutating: true})
+	_, err = ask[comms.Done](ctx, s, &query{command: command, tag: command.Tag, mutating: true})
 	return err
 }
 
@@ -73,7 +73,7 @@ func (s *Session) RemoveDevice(ctx context.Context, name string) error {
 // registration, and only if nothing has been stored by or about the user. Afterwards, log in under another name.
 func (s *Session) Unclaim(ctx context.Context) error {
 	command := comms.ChangeName{User: s.User(), Do: comms.UnclaimName, Tag: newTag()}
-	_, err := ask[comms.Done](ctx, s, &query{request: request{command: command, tag: command.Tag}, mutating: true})
+	_, err := ask[comms.Done](ctx, s, &query{command: command, tag: command.Tag, mutating: true})
 	return err
 }
 
@@ -90,13 +90,13 @@ func (s *Session) Unclaim(ctx context.Context) error {
 //	}
 func (s *Session) Said(ctx context.Context, from comms.Place) (comms.SaidPage, error) {
 	command := comms.ListSaid{User: s.User(), From: from, Tag: newTag()}
-	return ask[comms.SaidPage](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	return ask[comms.SaidPage](ctx, s, &query{command: command, tag: command.Tag})
 }
 
 // AccessOf lists a user's credentials, invitations and roles. It requires an operator.
 func (s *Session) AccessOf(ctx context.Context, name string) (comms.AccountAccess, error) {
 	command := comms.ListDevices{User: name, Access: true, Remaining: true, Tag: newTag()}
-	answer, err := ask[comms.DeviceList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	answer, err := ask[comms.DeviceList](ctx, s, &query{command: command, tag: command.Tag})
 	answer.Access.Remaining = append(answer.Access.Remaining, answer.Remaining...)
 	return answer.Access, err
 }

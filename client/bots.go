@@ -10,5 +10,5 @@ import (
 // ChangeName manages them; see comms.AddBot.
 func (s *Session) Bots(ctx context.Context) (comms.DeviceList, error) {
 	command := comms.ListDevices{User: s.User(), Bots: true, Tag: newTag()}
-	return ask[comms.DeviceList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	return ask[comms.DeviceList](ctx, s, &query{command: command, tag: command.Tag})
 }

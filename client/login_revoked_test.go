@@ -47,8 +47,7 @@ func TestRevokedLoginFailsAllCalls(t *testing.T) {
 			synctest.Wait()
 			c.refuseLogins(comms.Error{Code: code, Message: "no"})
 			for link := next[client.RouterLink](t, s); ; link = next[client.RouterLink](t, s) {
-				var refused *client.RefusedError
-				if errors.As(link.Err, &refused) {
+				if _, ok := errors.AsType[*client.RefusedError](link.Err); ok {
 					wanted("the link", link.Err)
 					break
 				}

@@ -20,7 +20,7 @@ func (s *Session) SetFactBecause(ctx context.Context, name string, fact comms.Fa
 // Any user may use comms.Invite, and request deletion of their account with comms.LeaveName.
 func (s *Session) ChangeName(ctx context.Context, change comms.ChangeName) error {
 	change.Tag = newTag()
-	_, err := ask[comms.Done](ctx, s, &query{request: request{command: change, tag: change.Tag}, mutating: true})
+	_, err := ask[comms.Done](ctx, s, &query{command: change, tag: change.Tag, mutating: true})
 	return err
 }
 
@@ -28,7 +28,7 @@ func (s *Session) ChangeName(ctx context.Context, change comms.ChangeName) error
 // before is 0, it reads from the end of the log. Only operators may call it.
 func (s *Session) Acts(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
 	command := comms.ListActs{Before: before, Limit: limit, Tag: newTag()}
-	answer, err := ask[comms.ActList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	answer, err := ask[comms.ActList](ctx, s, &query{command: command, tag: command.Tag})
 	return answer.Acts, err
 }
 
@@ -36,5 +36,5 @@ func (s *Session) Acts(ctx context.Context, before uint64, limit int) ([]comms.A
 // still counting: call Space again.
 func (s *Session) Space(ctx context.Context) (comms.SpaceReport, error) {
 	command := comms.MeasureSpace{Tag: newTag()}
-	return ask[comms.SpaceReport](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	return ask[comms.SpaceReport](ctx, s, &query{command: command, tag: command.Tag})
 }

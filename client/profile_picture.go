@@ -13,7 +13,7 @@ import (
 // Picture returns a user's profile picture, which is a PNG or JPEG file.
 func (s *Session) Picture(ctx context.Context, user string) ([]byte, error) {
 	command := comms.GetPicture{User: user, Tag: newTag()}
-	answer, err := ask[comms.Picture](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	answer, err := ask[comms.Picture](ctx, s, &query{command: command, tag: command.Tag})
 	if err != nil {
 		return nil, err
 	}

@@ -56,7 +56,7 @@ func ask[Answer comms.Event](ctx context.Context, s *Session, q *query) (answer 
 // awaitResponse retries the query until it gets a final response or ctx ends. It follows redirects, and asks a router
 // for the room's shard if that is unknown.
 func (s *Session) awaitResponse(ctx context.Context, q *query) (comms.Event, error) {
-	locate := &query{request: request{command: comms.Locate{Room: q.room}, room: q.room, response: comms.Located{}}}
+	locate := &query{command: comms.Locate{Room: q.room}, room: q.room, response: comms.Located{}}
 	addr, redirects, began := s.servingAddr(q.room), 0, time.Now()
 	for {
 		asked := q

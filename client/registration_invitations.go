@@ -25,6 +25,6 @@ func (s *Session) NewExternalInvitation(ctx context.Context, room string, places
 // Session.ChangeName with comms.RevokeInvitation revokes one.
 func (s *Session) Invitations(ctx context.Context) ([]comms.Invitation, error) {
 	command := comms.ListInvitations{Tag: newTag()}
-	answer, err := ask[comms.InvitationList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
+	answer, err := ask[comms.InvitationList](ctx, s, &query{command: command, tag: command.Tag})
 	return answer.Invitations, err
 }
