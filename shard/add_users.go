@@ -30,7 +30,7 @@ const (
 	maxRepeatAge = 24 * time.Hour
 )
 
-// addRecipients puts a room in the lists of the absent users whom a stored message or edit addresses: all members of a
+// addRecipients puts a room in the lists of the users whom a stored message or edit addresses: all members of a
 // group, the external user of a conversation, and otherwise those of addedByMention. The caller holds mu.
 func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 	s, name := p.server, r.Name()
@@ -42,16 +42,17 @@ func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 		members = s.externalPartners(name)
 	}
 	s.wg.Go(func() {
-		users := members
-		if users == nil || rec.Fields.ChangesMessages() {
+		users, isMention := members, members == nil || rec.Fields.ChangesMessages()
+		if isMention {
 			users = s.addedByMention(name, rec) // This parses markup, which is too slow for mu.
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		for _, user := range users {
-			// A bot may be present only to post, without the room in its list.
-			isAbsent := !r.IsPresent(user) || s.opts.Accounts.IsBot(user)
-			if isAbsent && !s.reader(user).IsOwn(rec) && s.opts.Accounts.IsReachable(user) && s.notifier.MayBeNotified(r.Facts(), user) {
+			// A bot, px tail or a script is present without the room in its list. Only a mention is rare enough to ask always.
+			mayLackRoom := isMention || !r.IsPresent(user) || s.opts.Accounts.IsBot(user)
+			mayRead := s.opts.Accounts.IsReachable(user) && s.notifier.MayBeNotified(r.Facts(), user)
+			if mayLackRoom && mayRead && !s.reader(user).IsOwn(rec) {
 				call := comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Add: true}
 				s.wg.Go(func() { s.requestAddition(call) })
 			}

@@ -68,6 +68,15 @@ func TestEarliestMentionAddsAndLaterLeaveStays(t *testing.T) {
 	rig.expectEntry(fmt.Sprint("2:", calls[1].Seq-1))
 }
 
+func TestMentionAddsAUserWhoIsPresentWithoutTheRoomInHerList(t *testing.T) {
+	t.Parallel()
+	rig, lost, deliver := newAdditionRig(t)
+	loginAccount(t, rig.addr, "cy").join("go", nil) // as px tail does
+	seq := rig.post("ada", comms.SendMessage{Content: "@cy look"})
+	deliver(awaitPush(t, lost))
+	rig.expectEntry(fmt.Sprint("1:", seq-1))
+}
+
 func TestNewOwnerRepeatsAdditionsByMessagesAndEdits(t *testing.T) {
 	t.Parallel()
 	rig, lost, _ := newAdditionRig(t)
