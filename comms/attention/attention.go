@@ -18,8 +18,8 @@ type Reader struct {
 	IsPrivateServer bool
 }
 
-// Heeds reports whether rec is a message by another user, whom the reader does not ignore. No other record is unread or
-// addresses the reader: no topic, setting, pin, edit or reaction, and no deleted message.
+// Heeds reports whether rec is a message by another user, whom the reader does not ignore. No other record is
+// unread: no topic, setting, pin, edit or reaction, and no deleted message.
 func (r Reader) Heeds(rec comms.Record) bool {
 	_, isSetting := rec.Fields.Fact()
 	isMessage := rec.Kind == comms.KindMessage && !isSetting && rec.Fields.Change() != comms.ChangeDeleted
@@ -35,6 +35,9 @@ func (r Reader) IsNews(rec comms.Record) bool {
 // cover comms.ReasonThread, which depends on the other messages of the thread; see Following. The argument
 // isDirect is true for a conversation or a group.
 func (r Reader) Reason(rec comms.Record, isDirect bool) string {
+	if r.isRoleChange(rec) && !isDirect { // An invitation would otherwise go unnoticed. A group has a first message.
+		return comms.ReasonMention
+	}
 	if !r.Heeds(rec) {
 		return ""
 	}
@@ -52,6 +55,12 @@ func (r Reader) Reason(rec comms.Record, isDirect bool) string {
 		return comms.ReasonEveryone
 	}
 	return ""
+}
+
+// isRoleChange reports whether rec is another user's change of the reader's role, such as an invitation.
+func (r Reader) isRoleChange(rec comms.Record) bool {
+	fact, _ := rec.Fields.Fact()
+	return fact.Key == comms.FactRole+r.User && rec.User != r.User && !slices.Contains(r.Ignored, rec.User)
 }
 
 // MentionedByEdit returns the message to which the edit rec has added a mention of the reader, or 0.

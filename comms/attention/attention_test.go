@@ -33,6 +33,7 @@ func setting(fact comms.Fact) comms.Record {
 func TestNewsAndReasons(t *testing.T) {
 	topic, everyone, laterPart := message(2, "bob", "@ada"), message(2, "bob", "@channel"), message(2, "bob", "more")
 	topic.Kind, everyone.Fields, laterPart.ID = comms.KindTopic, everyone.Fields.WithEveryone(), "x..2of2"
+	invitation := setting(comms.Fact{Key: comms.FactRole + "ada", Value: comms.RoleMember})
 	for _, c := range []struct {
 		name             string
 		rec              comms.Record
@@ -46,7 +47,9 @@ func TestNewsAndReasons(t *testing.T) {
 		{"mention", message(2, "bob", "@ada"), false, true, comms.ReasonMention},
 		{"topic", topic, false, false, ""},
 		{"pin", setting(comms.Fact{Key: "pin.1", Value: "yes"}), true, false, ""},
-		{"role", setting(comms.Fact{Key: comms.FactRole + "ada", Value: comms.RoleMember}), false, false, ""},
+		{"invitation", invitation, false, false, comms.ReasonMention},
+		{"membership of a group", invitation, true, false, ""},
+		{"another user's role", setting(comms.Fact{Key: comms.FactRole + "kim", Value: comms.RoleMember}), false, false, ""},
 		{"@channel", everyone, false, true, comms.ReasonEveryone},
 		{"direct", message(2, "bob", "hi"), true, true, comms.ReasonDirect},
 		{"later part", laterPart, true, false, ""},
