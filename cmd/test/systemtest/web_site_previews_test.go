@@ -117,29 +117,33 @@ func TestLongWebSitePreviews(t *testing.T) {
 	look("site-preview")
 
 	t.Log("a preview above the screen does not move the rows")
+	p.await("$('#status').offsetHeight === 0")
 	p.eval("$('#conversation').scrollTop -= 200")
 	p.await("!$('#newest').hidden")
-	const position = "Math.round($('#rows').lastElementChild.getBoundingClientRect().top)"
-	before := p.eval(position)
+	// A browser scrolls by whole pixels, and the heights of rows are fractional.
+	const tops = "$$('#rows .text').map(text => text.getBoundingClientRect().top).slice(-10)"
+	const hasNotMoved = tops + ".every((top, i) => Math.abs(top - window.tops[i]) <= 1)"
+	checkStill := func() {
+		t.Helper()
+		if p.eval(hasNotMoved) != "true" {
+			t.Errorf("the texts moved from %s to %s", p.eval("window.tops.join()"), p.eval(tops+".join()"))
+		}
+	}
+	p.eval("window.tops = " + tops + "; 0")
 	if err := ada.Edit(t.Context(), "general", first, site.url+"/edited is the page"); err != nil {
 		t.Fatal(err)
 	}
 	p.await("$$('#rows .site').length === 2")
-	if after := p.eval(position); after != before {
-		t.Errorf("the last row moved from %s to %s", before, after)
-	}
+	checkStill()
 
 	t.Log("a preview on the screen waits until its message has left the screen")
-	const tops = "$$('#rows .text').map(text => Math.round(text.getBoundingClientRect().top)).join()"
-	before = p.eval(tops)
+	p.eval("window.tops = " + tops + "; 0")
 	if err := ada.Edit(t.Context(), "general", first+15, site.url+"/late\ntwo\nthree"); err != nil {
 		t.Fatal(err)
 	}
 	p.see("#rows .text", "/late")
 	p.await("$$('#rows .site').length === 3")
-	if after := p.eval(tops); after != before {
-		t.Errorf("the texts moved from %s to %s", before, after)
-	}
+	checkStill()
 	p.eval("$('#conversation').scrollTop = 0")
 	p.await("$$('#rows .site').every(card => card.checkVisibility())")
 
