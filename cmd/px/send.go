@@ -155,6 +155,9 @@ func sendTarget(c *cli.Context) (room, user string, err error) {
 			return "", "", err
 		}
 		room, err = parseRoomOrUser(c, c.String("room"))
+		if err == nil && comms.IsPersonal(room) { // No client would display the message.
+			err = cmdline.Usagef("%s holds an account's settings; --room requires a room, or @ and the name of another user", room)
+		}
 		return room, c.String("user"), err
 	}
 	if user, err = accountName(c); err == nil {

@@ -242,6 +242,7 @@ func TestSearchAndTailUnderstandRoomNames(t *testing.T) {
 		code       int
 	}{
 		{"tail --no-follow @names-bob", "quokka in person", 0},
+		{"send --room @names-ada a-note", "holds an account's settings", exitUsage},
 		{"search @names-bob quokka", "quokka in person", 0},
 		{"search --all in:@names-bob quokka", "quokka in person", 0},
 		{"search --all in:names-board quokka", "quokka on the board", 0},
