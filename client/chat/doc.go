@@ -65,26 +65,28 @@
 //     exact line to run, and whether it is refused, opens a place (a room or a conversation), needs a lookup (data from
 //     the cluster, such as a user's name) or needs the user's answer to a question. A front end without a draft calls
 //     Input.Resolve and Input.Enter itself.
-//  2. Run or wait (Input.enter). A line that needs nothing runs at once if the input is direct; see the states below.
-//     Otherwise it is added to a pending.Destination, whose lines Input.advance runs in order.
+//  2. Run or wait (Input.enter). A refused line is listed as not sent. A line waits in a pending.Destination if it opens
+//     a place, needs a lookup or an answer, or needs the room for which earlier lines wait; see the states below.
+//     Input.advance runs those lines in order. Any other line, such as /help, runs at once.
 //  3. Dispatch (slash_commands.go). commands.runIntent calls command.Run, which parses the line and calls a method of
 //     the type commands. For text, that is commands.Post, which leads to Controller.post.
 //  4. Post (post_messages.go). Controller.post rejects the text if it is invalid, or if the user has left the room.
-//     Otherwise it adds a line to Room.Waiting, and passes the record to the session with postRecord. If the room is
-//     not joined, is unreachable or is in slow mode, or if an earlier message or action waits, Queue.Step
-//     (action_queue.go) passes it later. Until then the user can edit or delete it.
+//     Otherwise it passes the record to the session with postRecord, and adds a line to Room.Waiting. If the room is not
+//     joined, is unreachable or is in slow mode, or if an earlier message or action waits (Controller.mustQueue), it only
+//     adds the line, and Queue.Step (action_queue.go) passes it later. Until then the user can edit or delete it.
 //  5. Acknowledge (session_events.go). The session resends the record until its shard responds. Controller.Apply then
 //     gets a client.Message with the same ID, and State.Apply moves the line to Room.Lines. After a client.SendFailed,
 //     the line stays in Room.Waiting, marked as failed, and /retry sends it again.
 //
 // # States of the input
 //
-// State.Pending.Destination has the state, and destination.go the transitions.
+// State.Pending.Destination has the state, and destination.go the transitions. If the user opens another place while lines
+// wait, their destination continues in the background (State.Pending.Destinations), and a new one takes over the input.
 //
 //   - Direct: there is no destination, and lines run in the active room.
 //   - Opening (pending.PhaseOpening): a line such as /dm or /create has asked for a place that is not known yet, and
 //     later lines wait for it. The state ends once the room's name is known. Text then awaits the join as in step 4.
-//   - Waiting (pending.PhaseArrived): the place is open, but the first line needs a lookup or an earlier message. The
+//   - Arrived (pending.PhaseArrived): the place is open, but the first line needs a lookup or an earlier message. The
 //     input becomes direct when all lines have run.
 //   - Asking (Destination.Question, in either of these phases): the first line needs Input.Answer or Input.Cancel.
 //   - Failed (pending.PhaseFailed): the place did not open, or the active room was lost. Text is listed in

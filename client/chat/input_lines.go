@@ -44,7 +44,7 @@ func (q *Input) resolver(st state.State) command.Resolver {
 	}
 }
 
-// Resolve returns what a line does if the user enters it now. sight has what the state and the View cannot tell.
+// Resolve returns what a line does if the user enters it now. sight describes what the user saw while typing it.
 func (q *Input) Resolve(line string, sight pending.Sight) pending.Intent {
 	resolver, d := q.resolver(*q.st), q.st.Pending.Destination()
 	sight.Previous = q.previous
@@ -120,7 +120,8 @@ func (q *Input) Enter(intent pending.Intent, views Views) bool {
 	return false
 }
 
-// enter runs a line at once, or adds it to a destination. It returns false if the line is rejected and may be corrected.
+// enter runs a line at once, or adds it to a destination. It returns false if the line is rejected, and should stay
+// in the draft for a correction. A line that is listed as not sent counts as accepted.
 func (q *Input) enter(intent pending.Intent, views Views) bool {
 	q.views, q.previous = views, &pending.Written{}
 	intent.Written = q.previous
@@ -135,8 +136,9 @@ func (q *Input) enter(intent pending.Intent, views Views) bool {
 	case q.revisesWaitingText(intent), q.passes(d, intent):
 		return true
 	case d != nil && (command.NeedsDestination(intent.Typed) || waits):
+		// The line is added to the existing destination below.
 	case waits:
-		d = q.depart("")
+		d = q.depart("") // The line stays in the active room, and waits there.
 	default:
 		runner := &commands{Controller: q.owner, Views: views}
 		if runner.runIntent(intent) {
@@ -145,7 +147,8 @@ func (q *Input) enter(intent pending.Intent, views Views) bool {
 		line, _ := syntax.Parse(intent.Line)
 		mayLackConnection := !runner.Has(line.Row().Needs, cmp.Or(line.Room, q.st.Active)) ||
 			(line.ChecksConnection() && !q.CanQuery(""))
-		return mayLackConnection && line.Opens() == syntax.NoPlace && q.setAside(intent)
+		maySucceedLater := mayLackConnection && line.Opens() == syntax.NoPlace
+		return maySucceedLater && q.setAside(intent)
 	}
 	d.Lines = append(d.Lines, intent)
 	if d.Phase() == pending.PhaseFailed {

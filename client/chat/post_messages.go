@@ -85,7 +85,8 @@ func (c *Controller) post(p client.Pending) bool {
 	return true
 }
 
-// mustQueue reports whether a room's next record waits in the state, where the user can still take it back.
+// mustQueue reports whether a room's next record waits in the state, where the user can still take it back. With
+// Limits.Unattended, the session holds it instead, also during an outage or slow mode.
 func (c *Controller) mustQueue(room string) bool {
 	if r := c.st.Room(room); c.opts.Unattended && r != nil && r.In() {
 		return len(r.Unposted()) > 0

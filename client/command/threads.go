@@ -72,7 +72,7 @@ func runFollow(follows bool) func(Program, string) bool {
 		case r.IsDirect():
 			s.Say("every message in a conversation notifies you; /notify none mutes it")
 		case !ok || seq == 0 || !isLoaded && seq != r.Thread.Root:
-			s.Say("open a thread or select a message first")
+			s.Say("open a thread or select a message first%s", s.State().Advice(", or give a loaded message's number, such as #1234", ""))
 		default:
 			return s.Follow(r.RootOf(comms.Answer{Seq: seq}).Seq, follows)
 		}

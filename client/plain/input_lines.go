@@ -137,6 +137,9 @@ func (p *lineClient) enter(line string) {
 	if isAsking && command.NeedsDestination(line) {
 		p.say("that line waits for your answer: /1 to /%d", len(question.Options))
 	}
+	if parsed, _ := syntax.Parse(line); parsed.UsesRoomContent() {
+		p.loadAnnounced()
+	}
 	intent, earlier := input.Resolve(line, p.sight()), p.st.Pending.Actions()
 	p.input.firstChange, p.st.Notice = 0, ""
 	input.Enter(intent, lineViews{p})

@@ -108,8 +108,8 @@ func Run(ctx context.Context, opts Options) error {
 			}
 		}
 	}
-	if p.failed {
-		return errors.Join(p.endErr, ErrNotSent)
+	if p.failed && p.endErr == nil {
+		return ErrNotSent
 	}
 	return p.endErr
 }

@@ -423,7 +423,7 @@ func TestPlainSearchOfAllRooms(t *testing.T) {
 	}
 	when := time.UnixMilli(f.History(comms.History{Room: "go", From: 100, Limit: 1}).Records[0].Time).Format("2006-01-02 15:04")
 	for _, want := range []string{
-		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n", "* 20 found, searched back to ", "; enter /find for older matches\n", "* 4 found in your 2 rooms\n* all of your 2 rooms was searched\n* 0 found",
+		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n", "* 20 found, searched back to ", "; enter /find for older matches\n", "* 4 found in your 2 rooms\n* no further matches in your 2 rooms\n* 0 found",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing in\n%s", want, out.String())
@@ -457,7 +457,7 @@ func TestPlainSearch(t *testing.T) {
 	}
 	for _, want := range []string{
 		"* usage: /search TEXT for this room, /find TEXT for all rooms\n", "#go 999 bob: message 999\n", "\n#go 980 bob: message 980\n* 20 found, searched back to #980; enter /search for older matches\n#go 979 bob: message 979\n",
-		"#go 123 bob: message 123\n* 1 found in #go\n* all of #go was searched\n",
+		"#go 123 bob: message 123\n* 1 found in #go\n* no further matches in #go\n",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing in\n%s", want, out.String())

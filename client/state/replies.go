@@ -97,6 +97,16 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 		return selected, ""
 	}
 	original = s.newestBeforeCommand(func(l Line) bool { return !l.Mine && (s.IsDirect(s.Active) || s.Highlights(l)) })
+	for _, announced := range slices.Backward(r.ForYou) { // Line mode prints them, even if they are far back or in a thread.
+		l, isLoaded := r.loaded(announced.Seq)
+		switch {
+		case !s.LineMode || announced.Seq <= original.Seq:
+		case !isLoaded:
+			return l, s.NotLoaded(announced.Seq)
+		case s.IsMessageInView(l):
+			return l, ""
+		}
+	}
 	switch {
 	case r.viewMissesAfter(original.Seq):
 		refused = "the last message addressed to you may not be loaded yet; use /reply #1234 TEXT"

@@ -129,6 +129,25 @@ func TestLineModePrintsEachMissedMessageOnce(t *testing.T) {
 	})
 }
 
+func TestReplyInLineModeAnswersTheLastAnnouncedMessage(t *testing.T) {
+	inLineOffice(t, func(t *testing.T, o *lineOffice) {
+		mention := o.post("bob", "#tea", "@ada lunch?")
+		for range 3 {
+			o.post("bob", "#tea", slices.Repeat([]string{"chatter"}, 50)...)
+		}
+		o.start()
+		o.expect(o.enter("/join tea", "/reply yes"), fmt.Sprintf("#tea ada: bob #%d: yes\n", mention))
+
+		o.post("bob", "#team", "@ada an older mention")
+		root := comms.Answer{User: "ada", Seq: o.post("ada", "#team", "a question")}
+		reply := client.Pending{Room: "team", Content: root.Content("an answer"), Answers: root.Seq, InThread: true}
+		_, err := o.sessions["bob"].SendRecord(t.Context(), reply)
+		o.must(err)
+		o.expect(o.enter(), "an older mention", "an answer")
+		o.expect(o.enter("/join team", "/reply thanks"), fmt.Sprintf("#team ada: ada #%d: @bob thanks\n", root.Seq))
+	})
+}
+
 func TestReadingInLineModeChangesNothing(t *testing.T) {
 	inLineOffice(t, func(t *testing.T, o *lineOffice) {
 		seq := o.post("bob", "#tea", "@ada lunch?")
