@@ -79,3 +79,14 @@ func loadedSeqs(s State) (seqs []uint64) {
 	}
 	return seqs
 }
+
+func TestStoredUnreadIncludesMessagesMarkedFromBeforeTheJoin(t *testing.T) {
+	s := State{User: "ada"}.WithPersonal([]comms.Fact{{Key: comms.FactJoined + "go", Value: "1:50"}})
+	if got := s.StoredUnread(nil).Rooms[0].Ranges.First(); got != 51 {
+		t.Errorf("without a mark, the query begins at %d, want 51", got)
+	}
+	s = s.WithFact(comms.Fact{Key: comms.FactUnread + "go", Value: comms.Mark{Read: 40}.String()})
+	if got := s.StoredUnread(nil).Rooms[0].Ranges.First(); got != 41 {
+		t.Errorf("with a mark, the query begins at %d, want 41", got)
+	}
+}

@@ -15,17 +15,20 @@ func (p Personal) ListedRooms() map[string]uint64 {
 }
 
 // StoredUnread is BeginCheck for a client that keeps no read positions of its own. It returns a query for each listed
-// room, which may be too many for one request, and omits the records in except. told holds the positions that
-// the user's other clients have sent.
-func (s State) StoredUnread(told comms.Marks, except map[string]comms.Spans) comms.ListUnread {
+// room, which may be too many for one request. told holds the positions that the user's other clients have
+// saved.
+func (s State) StoredUnread(told comms.Marks) comms.ListUnread {
 	q, p := s.unreadRequest(), s.Personal
 	rooms, read, seen, choices := p.ListedRooms(), p.marksWith(told), p.seenAhead(), p.threadChoices()
 	for _, name := range slices.Sorted(maps.Keys(rooms)) {
 		if !s.MayOpen(name) { // The list keeps the public rooms of a demoted user.
 			continue
 		}
-		known := read[name].With(seen[name]).Seen().Union(except[name]...)
-		if ranges := (comms.Spans{{rooms[name] + 1, comms.MaxSeq}}).Without(known...); len(ranges) > 0 {
+		first, known := rooms[name]+1, read[name].With(seen[name]).Seen()
+		if _, isMarkedUnread := p.UnreadMark(name); isMarkedUnread { // The mark may be from before the user joined.
+			first = 1
+		}
+		if ranges := (comms.Spans{{first, comms.MaxSeq}}).Without(known...); len(ranges) > 0 {
 			q.Rooms = append(q.Rooms, comms.UnreadQuery{Room: name, Ranges: ranges, Threads: choices[name]})
 		}
 	}

@@ -93,7 +93,7 @@ func listOwnRooms(ctx context.Context, c *cli.Context, s *client.Session) ([]own
 		return nil, err
 	}
 	st.Highlight = config.Highlight
-	results, err := query.Unread(ctx, s, st.StoredUnread(read, nil))
+	results, err := query.Unread(ctx, s, st.StoredUnread(read))
 	st = st.WithStoredUnread(read, results)
 	rooms := []ownRoom{}
 	for _, r := range st.InListOrder() {
