@@ -49,6 +49,7 @@ func (p *lineClient) printMessage(m client.Message) {
 	if _, isPoll := (state.Line{Record: m.Record}).Poll(); isPoll && !p.Script {
 		text += fmt.Sprintf("\nvote or withdraw: /vote #%d NUMBER", m.Seq)
 	}
+	p.st = p.st.Printed(m.Room, m.Record)
 	defer p.notePrinted(m.Room, m.Seq)
 	printed := comms.Record{Content: text, Fields: m.Fields}
 	for _, row := range strings.Split(textio.FormatRecord(p.prefix(m.Room)+" ", p.author(m.Record), printed), "\n") {
@@ -61,6 +62,7 @@ func (p *lineClient) printFetched(room string, records []comms.Record) {
 	for _, rec := range records {
 		if rec.Kind == comms.KindMessage && !p.st.Personal.Hides(state.Line{Record: rec}) {
 			p.printNumbered("", room, rec)
+			p.st = p.st.Printed(room, rec)
 		}
 	}
 }

@@ -96,24 +96,24 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	if selected, ok := s.SelectedMessage(); ok {
 		return selected, ""
 	}
-	original = s.newestBeforeCommand(func(l Line) bool { return !l.Mine && (s.IsDirect(s.Active) || s.Highlights(l)) })
-	for _, announced := range slices.Backward(r.ForYou) { // Line mode prints them, even if they are far back or in a thread.
-		l, isLoaded := r.loaded(announced.Seq)
-		switch {
-		case !s.LineMode || announced.Seq <= original.Seq:
-		case !isLoaded:
-			return l, s.NotLoaded(announced.Seq)
-		case s.IsMessageInView(l):
-			return l, ""
-		}
+	if s.LineMode {
+		return s.printedReplyTarget()
 	}
+	original = s.newestBeforeCommand(func(l Line) bool { return s.isForUser(s.Active, l) })
 	switch {
 	case r.viewMissesAfter(original.Seq):
 		refused = "the last message addressed to you may not be loaded yet; use /reply #1234 TEXT"
 	case original.Seq == 0:
-		refused = "no message here is addressed to you; use /reply #1234 TEXT to reply to any message"
+		refused = noMessageForUser
 	}
 	return original, refused
+}
+
+const noMessageForUser = "no message here is addressed to you; use /reply #1234 TEXT to reply to any message"
+
+// isForUser reports whether a message in a room addresses the user, apart from through its thread.
+func (s State) isForUser(room string, l Line) bool {
+	return !l.Mine && (s.IsDirect(room) || s.Highlights(l))
 }
 
 // pendingFields returns the fields that a pending record will have once it is stored.

@@ -148,6 +148,41 @@ func TestReplyInLineModeAnswersTheLastAnnouncedMessage(t *testing.T) {
 	})
 }
 
+func TestReplyInLineModeNeverAnswersAnOlderMessageInstead(t *testing.T) {
+	for name, last := range map[string]func(o *lineOffice){
+		"deleted": func(o *lineOffice) {
+			seq := o.post("bob", "#tea", "@ada the newer one")
+			o.enter()
+			o.must(o.sessions["bob"].Delete(o.t.Context(), "tea", seq))
+		},
+		"a role": func(o *lineOffice) {
+			owner := comms.Fact{Key: comms.FactRole + "ada", Value: comms.RoleOwner}
+			o.must(o.sessions["bob"].SetFact(o.t.Context(), "tea", owner))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLineOffice(t, func(t *testing.T, o *lineOffice) {
+				o.post("bob", "#tea", "@ada the older one")
+				o.start()
+				last(o)
+				o.enter()
+				o.expect(o.enter("/join tea", "/reply my text"), "* not sent to #tea: /reply my text")
+			})
+		})
+	}
+}
+
+func TestReplyInLineModeAnswersAMentionThatAnEditHasAdded(t *testing.T) {
+	inLineOffice(t, func(t *testing.T, o *lineOffice) {
+		o.start()
+		edited := o.post("bob", "#tea", "lunch?")
+		o.post("bob", "#tea", "@ada something else")
+		o.must(o.sessions["bob"].Edit(t.Context(), "tea", edited, "@ada lunch?"))
+		o.enter()
+		o.expect(o.enter("/join tea", "/reply yes"), fmt.Sprintf("#tea ada: bob #%d: yes\n", edited))
+	})
+}
+
 func TestReadingInLineModeChangesNothing(t *testing.T) {
 	inLineOffice(t, func(t *testing.T, o *lineOffice) {
 		seq := o.post("bob", "#tea", "@ada lunch?")
