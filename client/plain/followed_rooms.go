@@ -39,6 +39,7 @@ func (p *lineClient) updateFollowedRooms() {
 		isOpen := r.Name == p.st.Active && p.st.Pending.Destination().Phase() != pending.PhaseFailed
 		if (r.Joined || r.Joining) && (isOpen || comms.IsPrivate(r.Name)) {
 			p.follow(r.Name)
+			p.st = p.st.PrintsNewRecords(r.Name)
 		}
 	}
 	for room := range p.rooms {

@@ -62,7 +62,6 @@ func (p *lineClient) printFetched(room string, records []comms.Record) {
 	for _, rec := range records {
 		if rec.Kind == comms.KindMessage && !p.st.Personal.Hides(state.Line{Record: rec}) {
 			p.printNumbered("", room, rec)
-			p.st = p.st.Printed(room, rec)
 		}
 	}
 }
@@ -71,6 +70,7 @@ func (p *lineClient) printFetched(room string, records []comms.Record) {
 func (p *lineClient) printNumbered(before, room string, rec comms.Record) {
 	before += fmt.Sprintf("%s %d ", p.prefix(room), rec.Seq)
 	author := p.author(rec)
+	p.st = p.st.Printed(room, rec)
 	defer p.notePrinted(room, rec.Seq)
 	rec.Content = strings.ReplaceAll(rec.Content, "\n", " / ")
 	p.print("%s", textio.FormatRecord(before, author, rec))

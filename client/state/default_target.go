@@ -15,13 +15,18 @@ const TargetIsGone = "the message that you meant has been deleted or changed"
 
 // NewestInView returns the newest displayed message of the view that matches, or the zero Line.
 func (s State) NewestInView(matches func(Line) bool) Line {
+	return s.newestLine(func(l Line) bool { return s.IsMessageInView(l) && matches(l) })
+}
+
+// newestLine is like NewestInView, but includes the lines that the view omits.
+func (s State) newestLine(matches func(Line) bool) Line {
 	r := s.Current()
 	lines := r.Lines
 	if r.Thread.Root != 0 {
 		lines = Pointers(s.ThreadLines(r))
 	}
 	for _, l := range slices.Backward(lines) {
-		if s.IsMessageInView(*l) && matches(*l) {
+		if matches(*l) {
 			return *l
 		}
 	}
@@ -88,14 +93,20 @@ func (s State) PinTarget() (l Line, refused string) {
 func (s State) IsMessageInView(l Line) bool {
 	r := s.Current()
 	omitsReplies := r.Thread.Root == 0 && !s.LineMode
-	return l.IsMessage() && !s.Personal.Hides(l) && !r.IsAttached(l) && (!omitsReplies || !r.IsOnlyInThread(l))
+	return s.mayChoose(l) && (!omitsReplies || !r.IsOnlyInThread(l))
+}
+
+// mayChoose reports whether a line of the active room is a message that the user can have seen, in the room or a thread.
+func (s State) mayChoose(l Line) bool {
+	r := s.Current()
+	isUnprinted := s.LineMode && !r.printed.Overlaps(l.Seq, l.Seq)
+	return l.IsMessage() && !s.Personal.Hides(l) && !r.IsAttached(l) && !isUnprinted
 }
 
 // NewestReply returns the sequence number of the newest reply in the open thread, or else in any thread of the active
 // room. It returns 0 if none is loaded.
 func (s State) NewestReply() uint64 {
-	s.LineMode = true // includes the replies that the room omits
-	return s.NewestInView(func(l Line) bool { return l.Root() != 0 }).Seq
+	return s.newestLine(func(l Line) bool { return s.mayChoose(l) && l.Root() != 0 }).Seq
 }
 
 // viewName returns "thread" or "room", for messages to the user.

@@ -108,7 +108,7 @@ func (r *Room) dropLost(at uint64, now time.Time) {
 	r.Lines = append(kept, lostLine(at, int(r.Last-min(at, r.Last)), now))
 	r.Answered, r.ThreadPages, r.deletedReplies = nil, nil, nil
 	r.knownThreads.forgetAll(r.Last)
-	r.PrintedForUser = 0
+	r.Printing = Printing{}
 	r.Last, r.Own, r.Described = at, 0, min(r.Described, at)
 	for _, l := range kept {
 		r.trackUserNewest(*l)

@@ -183,6 +183,28 @@ func TestReplyInLineModeAnswersAMentionThatAnEditHasAdded(t *testing.T) {
 	})
 }
 
+func TestCommandsInLineModeChooseOnlyPrintedMessages(t *testing.T) {
+	inLineOffice(t, func(t *testing.T, o *lineOffice) {
+		o.post("bob", "#team", "never printed")
+		o.start()
+		announced := o.post("bob", "#tea", "@ada approve?")
+		o.post("bob", "#tea", "never printed")
+		o.enter()
+		o.enter("/join team", "/react :tada:", "/join tea", "/react :tada:")
+		for room, want := range map[string][]uint64{"team": nil, "tea": {announced}} {
+			var got []uint64
+			for _, rec := range o.history(t.Context(), o.sessions["bob"], room) {
+				if len(rec.Fields.Reactions()) > 0 {
+					got = append(got, rec.Seq)
+				}
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("#%s has reactions to %v, want %v", room, got, want)
+			}
+		}
+	})
+}
+
 func TestReadingInLineModeChangesNothing(t *testing.T) {
 	inLineOffice(t, func(t *testing.T, o *lineOffice) {
 		seq := o.post("bob", "#tea", "@ada lunch?")
