@@ -20,7 +20,7 @@ func (f Fields) mayHave(name string) bool { return strings.Contains(string(f), n
 
 // Text returns the value of a string field, or "" if the field is absent or not a string.
 func (f Fields) Text(name string) string {
-	members, err := scanObject([]byte("{"+f+"}"), nil)
+	members, err := f.members()
 	if err != nil {
 		return ""
 	}
@@ -67,6 +67,12 @@ func cutPipedLine(content string) (text string, ok bool) {
 	text, hasEnd := strings.CutSuffix(text, `",`+string(onlyLiteral)+"}")
 	hasEscapes := strings.Contains(text, `"`) || strings.Contains(text, `\`)
 	return text, hasStart && hasEnd && text != "" && !hasEscapes
+}
+
+// members splits the fields into JSON members.
+func (f Fields) members() ([]jsonMember, error) {
+	const usual = 2 // a reply in a thread has two fields
+	return scanObject([]byte("{"+f+"}"), make([]jsonMember, 0, usual))
 }
 
 // fieldsWithout encodes the JSON members for which exclude returns false.

@@ -94,7 +94,7 @@ func (f Fields) File() (file File, ok bool) {
 		return File{}, false
 	}
 	var field fileField
-	members, err := scanObject([]byte("{"+f+"}"), nil)
+	members, err := f.members()
 	if err != nil || decodeStruct(reflect.ValueOf(&field).Elem(), members) != nil || checkFile(field.File) != nil {
 		return File{}, false
 	}
@@ -115,7 +115,7 @@ func (f Fields) Files() []uint64 {
 		return nil
 	}
 	var field filesField
-	members, err := scanObject([]byte("{"+f+"}"), nil)
+	members, err := f.members()
 	if err != nil || decodeStruct(reflect.ValueOf(&field).Elem(), members) != nil || len(field.Files) > MaxChanged {
 		return nil
 	}
@@ -125,7 +125,7 @@ func (f Fields) Files() []uint64 {
 // WithFiles returns f with its list of files replaced, or removed if seqs is empty.
 func (f Fields) WithFiles(seqs []uint64) Fields {
 	if f.mayHave(`"files"`) {
-		members, _ := scanObject([]byte("{"+f+"}"), nil)
+		members, _ := f.members()
 		f = fieldsWithout(members, func(name string) bool { return name == "files" })
 	}
 	if len(seqs) == 0 {

@@ -48,7 +48,7 @@ func (f Fields) WithLiteral(isLiteral bool) Fields {
 	if isLiteral {
 		return f.withFlag(flagLiteral)
 	}
-	members, _ := scanObject([]byte("{"+f+"}"), nil)
+	members, _ := f.members()
 	return fieldsWithout(members, func(name string) bool { return name == flagLiteral })
 }
 
@@ -56,7 +56,7 @@ func (f Fields) hasFlag(name string) bool {
 	if !f.mayHave(name) {
 		return false
 	}
-	members, err := scanObject([]byte("{"+f+"}"), nil)
+	members, err := f.members()
 	raw, _ := findMember(members, name)
 	return err == nil && string(raw) == "true"
 }

@@ -1,7 +1,6 @@
 package comms
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -22,7 +21,9 @@ type Answer struct {
 const fieldAnswers = "answers"
 
 // Content returns the content of a reply with the given text.
-func (a Answer) Content(text string) string { return fmt.Sprintf("%s #%d: %s", a.User, a.Seq, text) }
+func (a Answer) Content(text string) string {
+	return a.User + " #" + strconv.FormatUint(a.Seq, 10) + ": " + text
+}
 
 // Fields returns the fields that mark a message as a reply.
 func (a Answer) Fields() Fields {
@@ -36,7 +37,7 @@ func (r Record) Answer() (to Answer, text string, ok bool) {
 		return to, r.Content, false
 	}
 	defer contain.Recover(func() { text = r.Content })
-	members, err := scanObject([]byte("{"+r.Fields+"}"), nil)
+	members, err := r.Fields.members()
 	if err != nil {
 		return to, r.Content, false
 	}

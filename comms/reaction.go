@@ -102,7 +102,7 @@ func (f Fields) Reactions() (all []Reactions) {
 	if !f.mayHave(fieldReactions) {
 		return nil
 	}
-	members, err := scanObject([]byte("{"+f+"}"), nil)
+	members, err := f.members()
 	if err != nil {
 		return nil
 	}
@@ -137,7 +137,7 @@ func (f Fields) Reacted() uint64 {
 	if !f.mayHave(fieldReacted) {
 		return 0
 	}
-	members, err := scanObject([]byte("{"+f+"}"), nil)
+	members, err := f.members()
 	if err != nil {
 		return 0
 	}
@@ -148,7 +148,7 @@ func (f Fields) Reacted() uint64 {
 
 // withReactions returns the fields with the reactions replaced by all, which is current as of record upTo.
 func (f Fields) withReactions(all []Reactions, upTo uint64) Fields {
-	members, err := scanObject([]byte("{"+f+"}"), nil)
+	members, err := f.members()
 	if err != nil {
 		return f
 	}

@@ -150,6 +150,13 @@ func (r *threadReader) following(
 	return f, nil
 }
 
+// addresses reports whether a reply addresses the reader as a follower.
+func (f *following) addresses(reply comms.Record) bool {
+	f.skipTo(reply.Seq)
+	mayFollow := f.IsOn() || len(f.involving) > 0 // Most readers do not, and then the reply need not be parsed.
+	return mayFollow && f.Add(reply)
+}
+
 // skipTo passes over the thread's messages before seq.
 func (f *following) skipTo(seq uint64) {
 	for len(f.involving) > 0 && f.involving[0].Seq < seq {

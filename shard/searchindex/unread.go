@@ -167,6 +167,5 @@ func (u *unreadScan) addressesFollower(ctx context.Context, reply comms.Record) 
 			return false, err
 		}
 	}
-	u.following[root].skipTo(reply.Seq)
-	return u.following[root].Add(reply), nil
+	return u.following[root].addresses(reply), nil
 }
