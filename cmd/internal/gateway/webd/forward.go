@@ -228,7 +228,9 @@ func (f *forwarder) forwardRequest(w http.ResponseWriter, r *http.Request) {
 		},
 		FlushInterval: -1, ErrorLog: f.errorLog,
 	}
-	proxy.ServeHTTP(w, r)
+	forwarded := *r
+	forwarded.Body = io.NopCloser(r.Body) // The proxy would close it before that deadline is set.
+	proxy.ServeHTTP(w, &forwarded)
 }
 
 // notifyingBody calls onRead after each read.
