@@ -141,7 +141,7 @@ func TestLongWebFileListAccess(t *testing.T) {
 	pages["mia"].click("#rooms a", "board")
 	pages["mia"].see("#rows .files", "b.bin")
 	pages["mia"].say("/files")
-	pages["mia"].see("#search", "2 found")
+	pages["mia"].see("#search", "3 found") // two files and a comment
 
 	for _, step := range []struct {
 		name      string

@@ -351,7 +351,8 @@ func TestLongWebClosingSendLaterStopsALateChoice(t *testing.T) {
 	d := newPlaceDesk(t)
 	d.startIn(0)
 	d.types("for later")
-	d.p.eval("import(new URL('panels.js', $('script[src]').src)).then(m => m.openPanel('schedule'))") // loads no code
+	d.p.eval("addEventListener('updated', e => e.stopPropagation(), true)") // The dialog would load its code in advance.
+	d.p.eval("import(new URL('panels.js', $('script[src]').src)).then(m => m.openPanel('schedule'))")
 	d.p.see("dialog [data-do=schedule]", "")
 	d.link.hold()
 	d.p.click("dialog [data-do=schedule]", "")

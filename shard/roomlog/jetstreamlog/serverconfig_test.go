@@ -317,7 +317,7 @@ func startFakeTLSServer(t *testing.T, secure *tls.Config, version string, others
 				}
 				for lines := bufio.NewScanner(c); lines.Scan(); {
 					if lines.Text() == "PING" {
-						fmt.Fprint(c, "PONG\r\n")
+						fmt.Fprintf(c, "PONG\r\nINFO %s\r\n", info) // With TLS, a client trusts only the addresses in this copy.
 					}
 				}
 			}()
