@@ -177,6 +177,7 @@ func TestReplyInLineModeAnswersAMentionThatAnEditHasAdded(t *testing.T) {
 		o.start()
 		edited := o.post("bob", "#tea", "lunch?")
 		o.post("bob", "#tea", "@ada something else")
+		o.enter()
 		o.must(o.sessions["bob"].Edit(t.Context(), "tea", edited, "@ada lunch?"))
 		o.enter()
 		o.expect(o.enter("/join tea", "/reply yes"), fmt.Sprintf("#tea ada: bob #%d: yes\n", edited))

@@ -120,8 +120,9 @@ func TestLongWebSitePreviews(t *testing.T) {
 	p.await("$('#status').offsetHeight === 0")
 	p.eval("$('#conversation').scrollTop -= 200")
 	p.await("!$('#newest').hidden")
-	// A browser scrolls by whole pixels, and the heights of rows are fractional.
-	const tops = "$$('#rows .text').map(text => text.getBoundingClientRect().top).slice(-10)"
+	// A browser scrolls by whole pixels, and the heights of rows are fractional. The last text follows the welcome, whose
+	// height can change by itself.
+	const tops = "$$('#rows .text').map(text => text.getBoundingClientRect().top).slice(-10, -1)"
 	const hasNotMoved = tops + ".every((top, i) => Math.abs(top - window.tops[i]) <= 1)"
 	checkStill := func() {
 		t.Helper()
