@@ -199,9 +199,12 @@ func TestLegacyWireFormat(t *testing.T) {
 		`{"_ct":"leave_room","r":"general"}`:               AppendCommand(nil, LeaveRoom{Room: "general"}),
 		`{"_ct":"send_message","r":"general","c":"hello"}`: AppendCommand(nil, SendMessage{Room: "general", Content: "hello"}),
 		`{"_ct":"quit"}`: AppendCommand(nil, Quit{}),
-		`{"_et":"room_participation","r":"general","u":"a1b2c","s":"joined"}`:                                            AppendEvent(nil, RoomParticipation{"general", "a1b2c", "joined"}),
-		`{"_et":"user_joined_room","r":"general","us":["a1b2c","x9y8z"]}`:                                                AppendEvent(nil, UserJoinedRoom{Room: "general", Users: []string{"a1b2c", "x9y8z"}}),
-		`{"_et":"user_message","r":"general","u":"a1b2c","c":"hello"}`:                                                   AppendEvent(nil, UserMessage{Room: "general", User: "a1b2c", Content: "hello"}),
+		`{"_et":"room_participation","r":"general","u":"a1b2c","s":"joined"}`: AppendEvent(nil,
+			RoomParticipation{"general", "a1b2c", "joined"}),
+		`{"_et":"user_joined_room","r":"general","us":["a1b2c","x9y8z"]}`: AppendEvent(nil,
+			UserJoinedRoom{Room: "general", Users: []string{"a1b2c", "x9y8z"}}),
+		`{"_et":"user_message","r":"general","u":"a1b2c","c":"hello"}`: AppendEvent(nil,
+			UserMessage{Room: "general", User: "a1b2c", Content: "hello"}),
 		`{"_et":"login_successful","s":"<session id>","u":"<user id>","rs":[{"n":"general","d":"General discussions"}]}`: AppendEvent(nil, LoginSuccessful{"<session id>", "<user id>", []Room{{Name: "general", Description: "General discussions"}}}),
 	} {
 		if string(line) != want+"\r\n" {

@@ -70,7 +70,7 @@ func (p *lineClient) printBacklog(r *state.Room, limit int, since int64) {
 	if limit == 0 || r.Last == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(p.effects.Ctx, max(chat.RequestTimeout, p.MinTimeout))
+	ctx, cancel := context.WithTimeout(p.effects.Ctx, p.requestTimeout())
 	defer cancel()
 	page, err := p.Session.History(ctx, comms.History{Room: r.Name, Before: r.Last + 1, Limit: limit})
 	if err != nil {

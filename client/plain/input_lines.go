@@ -55,7 +55,7 @@ func (p *lineClient) start() {
 func (p *lineClient) run(start func()) {
 	p.input.task, p.input.isOverdue = &chat.Task{}, false
 	if !p.Script {
-		p.input.timeout = time.After(max(chat.RequestTimeout, p.MinTimeout))
+		p.input.timeout = time.After(p.requestTimeout())
 	}
 	p.effects.Track(p.input.task, start)
 }

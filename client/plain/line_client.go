@@ -207,6 +207,9 @@ func (p *lineClient) printChanges() {
 	}
 }
 
+// requestTimeout is how long line mode itself waits for a response.
+func (p *lineClient) requestTimeout() time.Duration { return max(chat.RequestTimeout, p.MinTimeout) }
+
 // hasWork reports whether exiting would lose something that the user has entered.
 func (p *lineClient) hasWork() bool {
 	return p.st.HasPending() || p.chat.HasChanges() || !p.followUps.IsDone() || p.isBusy() || p.hasWaitingLines()

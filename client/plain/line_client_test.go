@@ -423,7 +423,9 @@ func TestPlainSearchOfAllRooms(t *testing.T) {
 	}
 	when := time.UnixMilli(f.History(comms.History{Room: "go", From: 100, Limit: 1}).Records[0].Time).Format("2006-01-02 15:04")
 	for _, want := range []string{
-		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n", "* 20 found, searched back to ", "; enter /find for older matches\n", "* 4 found in your 2 rooms\n* no further matches in your 2 rooms\n* 0 found",
+		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n",
+		"* 20 found, searched back to ", "; enter /find for older matches\n",
+		"* 4 found in your 2 rooms\n* no further matches in your 2 rooms\n* 0 found",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing in\n%s", want, out.String())

@@ -69,7 +69,7 @@ func (p *lineClient) prepareScriptLine(line string) (isReady bool) {
 // loadSettings requests the account settings that a script's commands use. A script does not join the personal room.
 func (p *lineClient) loadSettings() {
 	p.effects.Start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, max(chat.RequestTimeout, p.MinTimeout))
+		ctx, cancel := context.WithTimeout(ctx, p.requestTimeout())
 		defer cancel()
 		facts, err := p.Session.Facts(ctx, comms.PersonalRoom(p.Session.User()))
 		return func() {
