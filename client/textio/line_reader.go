@@ -2,7 +2,6 @@ package textio
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -29,13 +28,9 @@ type InputLine struct {
 // contains no LF, CR ends a line. An error names the line that could not be read.
 func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) error {
 	in := bufio.NewReader(from)
-	// Wait for a second byte only if the first may start a UTF-16 byte-order mark.
 	start, err := in.Peek(1)
-	if err == nil && start[0] >= 0xfe {
-		start, _ = in.Peek(2) // If Peek fails, the next read returns the same error.
-	}
-	if bytes.Equal(start, []byte("\xff\xfe")) || bytes.Equal(start, []byte("\xfe\xff")) {
-		in = bufio.NewReader(textfile.NewReader(in)) // Decode the input as UTF-16.
+	if err == nil && start[0] >= 0xfe { // Only UTF-16 needs decoding, which would delay a short first line.
+		in = bufio.NewReader(textfile.NewLenientReader(in))
 	}
 	shown := lineReader{in: bufio.NewReader(textfile.NewCRReader(in))}
 	for line := (InputLine{Number: 1}); ; {

@@ -19,7 +19,7 @@ func TestPushTokenFileIsReadHoweverItWasSaved(t *testing.T) {
 		strings.ReplaceAll(text, "\n", "\r"):   understood,
 		strings.Replace(text, "\n", "\r", 1):   understood,
 		"\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00": understood,
-		"\x1f\x8b\x08": "gzip",
+		"\x1f\x8b\x08": "unpack it",
 	} {
 		path := filepath.Join(t.TempDir(), "tk_secret")
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {

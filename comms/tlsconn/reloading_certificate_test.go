@@ -209,7 +209,7 @@ func TestUnusableFilesAreNamedInError(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct{ cert, key, want string }{
-		"passphrase":  {files.Cert, locked, "has a passphrase"},
+		"passphrase":  {files.Cert, locked, "without a passphrase"},
 		"no file":     {files.Cert + "x", files.Key, "cert.pemx"},
 		"other's key": {files.Cert, other.Key, "does not match"},
 		"swapped":     {files.Key, files.Cert, files.Key},

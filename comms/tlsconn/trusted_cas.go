@@ -36,13 +36,9 @@ func Roots(caFile string) (*tls.Config, error) {
 	if caFile == "" {
 		return config, nil
 	}
-	file, err := readPEM(caFile)
+	certs, err := readCertificates(caFile)
 	if err != nil {
 		return nil, fmt.Errorf("TLS authorities: %w", err)
-	}
-	certs, err := file.certificates()
-	if len(certs) == 0 { // Ignore unparsable certificates as long as the file has a usable one.
-		return nil, fmt.Errorf("TLS authorities: %s holds no certificate in PEM: %w", caFile, err)
 	}
 	config.RootCAs = x509.NewCertPool()
 	for _, cert := range certs {

@@ -14,11 +14,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/htmlindex"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"positivity-exchange/resources/textfile"
 )
 
 // maxFields is how many fields and files a form may have.
@@ -172,25 +169,11 @@ func unescape(raw, charset string) string {
 		return raw
 	}
 	if text, err := url.QueryUnescape(raw); err == nil {
-		if text, ok := toUTF8(text, charset); ok {
-			return text
+		if text, err := textfile.Decode([]byte(text), charset); err == nil {
+			return string(text)
 		}
 	}
 	return raw
-}
-
-// toUTF8 converts a form value from its declared charset, unless it is UTF-8 already. ok is false for binary data.
-func toUTF8(data, charset string) (text string, ok bool) {
-	text = strings.TrimPrefix(data, "\uFEFF")
-	if strings.HasPrefix(data, "\xff\xfe") || strings.HasPrefix(data, "\xfe\xff") {
-		charset = "utf-16" // a UTF-16 byte order mark, as in files that PowerShell writes
-	}
-	if encoding, err := htmlindex.Get(charset); err == nil && !utf8.ValidString(text) && encoding != unicode.UTF8 {
-		if text, _, err = transform.String(unicode.BOMOverride(encoding.NewDecoder()), text); err != nil {
-			return "", false
-		}
-	}
-	return text, utf8.ValidString(text) && !strings.Contains(text, "\x00")
 }
 
 // readMultipart reads a multipart form. Text files are displayed. Other files are listed as not stored, so that an
@@ -214,8 +197,8 @@ func readMultipart(body []byte, boundary, charset string) (c content, err error)
 			return c, fmt.Errorf("cannot read the multipart form: %w", err)
 		}
 		_, params := contentType(part.Header.Get("Content-Type"))
-		text, isText := toUTF8(string(data), cmp.Or(params["charset"], charset))
-		text = strings.TrimRight(text, "\r\n")
+		data, err = textfile.Decode(data, cmp.Or(params["charset"], charset))
+		text, isText := strings.TrimRight(string(data), "\r\n"), err == nil
 		field := &value{kind: kindString, key: part.FormName(), text: text}
 		switch name := oneLine(part.FileName()); {
 		case !isText && name == "":

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"compress/zlib"
 	"errors"
@@ -13,14 +14,11 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/htmlindex"
-	"golang.org/x/text/encoding/unicode"
-
 	"positivity-exchange/resources/textfile"
 )
 
-var errBinary = &httpError{http.StatusUnsupportedMediaType, "the body is binary, and px stores only text; if it is compressed, send Content-Encoding: gzip"}
+var errBinary = &httpError{http.StatusUnsupportedMediaType, "the body is binary, and px stores only text; " +
+	"if it is compressed, send Content-Encoding: gzip; if it is UTF-16, declare the charset"}
 
 // decodeBody returns the text of an upload in UTF-8, with up to limit bytes after decompression. A multipart body is only
 // decompressed, because each of its parts has its own charset.
@@ -68,77 +66,37 @@ func decompress(encodings []string, data []byte, limit int64) ([]byte, error) {
 	return data, err
 }
 
-// toUTF8 converts text from its charset. Invalid bytes are an error, except in a log, where they stay visible: a compiler
+// toUTF8 converts text from its charset. Stray bytes are an error, except in a log, where they stay visible: a compiler
 // may quote a line of any file.
-func toUTF8(data []byte, declared string, isLog bool) (string, error) {
-	charset, name, err := charsetOf(data, declared)
-	if err != nil {
-		return "", err
+func toUTF8(data []byte, charset string, isLog bool) (string, error) {
+	text, err := textfile.Decode(data, charset)
+	if err == nil {
+		return string(text), nil
 	}
-	valid := true
-	if charset == nil {
-		data = bytes.TrimPrefix(data, []byte(byteOrderMark))
-		valid = utf8.Valid(data)
-	} else if data, err = charset.NewDecoder().Bytes(data); err != nil || bytes.ContainsRune(data, utf8.RuneError) {
-		valid = false // Decoders write U+FFFD for invalid input.
-	}
+	escaped, stray := escapeStrayBytes(text)
+	hasNUL := bytes.IndexByte(text, 0) >= 0
 	switch {
-	case valid:
-		return string(data), nil
-	case bytes.IndexByte(data, 0) >= 0:
+	case hasNUL && (!isLog || 3*stray >= len(text)): // Pictures and archives have more stray bytes than that.
 		return "", errBinary
-	case isLog && err == nil:
-		return escapeInvalid(data), nil
+	case isLog:
+		return escaped, nil
 	}
-	return "", &httpError{http.StatusBadRequest, "the body is not valid " + name + "; send UTF-8, or declare the charset, as in Content-Type: text/plain; charset=windows-1252"}
+	return "", &httpError{http.StatusBadRequest, "the body is not valid " + cmp.Or(charset, "UTF-8") +
+		"; send UTF-8, or declare the charset, as in Content-Type: text/plain; charset=windows-1252"}
 }
 
-const byteOrderMark = "\uFEFF"
-
-// charsetOf returns the charset of a body, nil for UTF-8, and its name. The bytes overrule the declaration where they are
-// unambiguous: PowerShell writes UTF-16 without declaring it, and Java libraries declare Latin-1 for anything.
-func charsetOf(data []byte, declared string) (charset encoding.Encoding, name string, err error) {
-	switch {
-	case bytes.HasPrefix(data, []byte(byteOrderMark)):
-		return nil, "UTF-8", nil
-	case bytes.HasPrefix(data, []byte("\xff\xfe")), declared == "" && startsWithASCII16(data, 0):
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "UTF-16", nil
-	case bytes.HasPrefix(data, []byte("\xfe\xff")), startsWithASCII16(data, 1) && !strings.EqualFold(declared, "utf-16le"):
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM), "UTF-16", nil
-	case declared == "":
-		return nil, "UTF-8", nil
-	}
-	if charset, err = htmlindex.Get(declared); err == nil {
-		name, err = htmlindex.Name(charset)
-	}
-	switch {
-	case err != nil, charset == encoding.Replacement:
-		return nil, "", &httpError{http.StatusUnsupportedMediaType, fmt.Sprintf("the charset %q is not supported; send UTF-8", declared)}
-	case name == "utf-8" && startsWithASCII16(data, 0):
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "UTF-16", nil
-	case name == "utf-8", name == "windows-1252" && utf8.Valid(data): // htmlindex also maps Latin-1 and ASCII to windows-1252
-		return nil, "UTF-8", nil
-	}
-	return charset, declared, nil
-}
-
-// startsWithASCII16 reports whether data starts with an ASCII character encoded in UTF-16. i is the index of the
-// character's non-zero byte: 0 for little-endian, 1 for big-endian.
-func startsWithASCII16(data []byte, i int) bool {
-	return len(data) > 1 && len(data)%2 == 0 && data[i] != 0 && data[i] < utf8.RuneSelf && data[1-i] == 0
-}
-
-// escapeInvalid writes each byte that is not UTF-8 as \xNN.
-func escapeInvalid(data []byte) string {
+// escapeStrayBytes writes NUL and each byte that is not UTF-8 as \xNN, and counts them.
+func escapeStrayBytes(data []byte) (escaped string, count int) {
 	var text strings.Builder
 	for len(data) > 0 {
 		r, size := utf8.DecodeRune(data)
-		if r == utf8.RuneError && size == 1 {
+		if r == 0 || r == utf8.RuneError && size == 1 {
 			fmt.Fprintf(&text, `\x%02x`, data[0])
+			count++
 		} else {
 			text.Write(data[:size])
 		}
 		data = data[size:]
 	}
-	return text.String()
+	return text.String(), count
 }

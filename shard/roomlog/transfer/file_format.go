@@ -3,6 +3,7 @@ package transfer
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -107,14 +108,15 @@ func (l *lineReader) next() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	notText := textfile.Check(b, l.n)
 	line, err := parseLine(b)
-	if err != nil {
-		if _, more := l.r.Peek(1); errors.Is(more, io.EOF) && b[0] == '{' {
-			return nil, errEndsEarly
-		}
-		return nil, fmt.Errorf("line %d: %w", l.n, err)
+	if err == nil {
+		return line, notText
 	}
-	return line, nil
+	if _, more := l.r.Peek(1); errors.Is(more, io.EOF) && b[0] == '{' {
+		return nil, errEndsEarly
+	}
+	return nil, cmp.Or(notText, fmt.Errorf("line %d: %w", l.n, err))
 }
 
 // read returns the next non-blank line, including its newline.
@@ -125,15 +127,6 @@ func (l *lineReader) read() ([]byte, error) {
 			return nil, errEndsEarly
 		}
 		l.n++
-		var noText *textfile.EncodingError
-		switch {
-		case errors.As(err, &noText) && noText.Cut:
-			return nil, errEndsEarly
-		case noText != nil && l.n == 1:
-			return nil, errors.New("not a px export: the file does not begin with text; pass the JSON Lines file that px export wrote")
-		case noText != nil: // the error already has the line number
-			return nil, err
-		}
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", l.n, err)
 		}

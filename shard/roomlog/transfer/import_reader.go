@@ -13,7 +13,7 @@ import (
 // newImportReader returns a reader of an export as a user may have saved it: in any Unicode encoding, and without the
 // final newline.
 func newImportReader(r io.Reader) *lineReader {
-	return newLineReader(io.MultiReader(textfile.NewReader(r), strings.NewReader("\n")))
+	return newLineReader(io.MultiReader(textfile.NewLenientReader(r), strings.NewReader("\n")))
 }
 
 // CheckStart returns an error unless r begins like an export that has something to import. Call it before creating

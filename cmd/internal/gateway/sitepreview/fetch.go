@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"path"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -71,10 +72,7 @@ func (c *Cache) fetch(link web.SiteLink) (r result, err error) {
 	if err != nil {
 		return r, err
 	}
-	if page.hasPasswordField && !keepsIdentifier(request.URL, response.Request.URL) {
-		return r, errLoginPage
-	}
-	r.preview, err = page.preview(request.URL, response.Request.URL)
+	r.preview, err = page.preview()
 	return r, err
 }
 
@@ -119,8 +117,11 @@ func (c *Cache) checkRedirect(next *http.Request, earlier []*http.Request) error
 	if len(earlier) > maxRedirects {
 		return errors.New("too many redirects")
 	}
-	if isLoginRedirect(earlier[0].URL, next.URL, next.Response.StatusCode) {
-		return errLoginPage
+	// A site sends an anonymous visitor to its login page, whose preview would be the same for every link.
+	status := next.Response.StatusCode
+	isPermanent := status == http.StatusMovedPermanently || status == http.StatusPermanentRedirect
+	if !isPermanent && path.Clean("/"+next.URL.Path) != path.Clean("/"+next.Response.Request.URL.Path) {
+		return errors.New("the link redirects temporarily to another path, such as a login page")
 	}
 	if err := c.checkLink(next.URL.String()); err != nil {
 		return fmt.Errorf("redirect to %s: %w", next.URL.Host, err)

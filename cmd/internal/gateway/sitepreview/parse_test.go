@@ -1,7 +1,6 @@
 package sitepreview
 
 import (
-	"net/url"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -29,13 +28,14 @@ var parseCases = []struct{ page, charset, title, description string }{
 	{page: "<title>caf\xe9</title>", charset: "utf-8", title: "caf\ufffd"},
 	{page: "<title>café</title>", charset: "unknown", title: "café"},
 	{page: "<meta charset=shift_jis><title>\x93\xfa\x96\x7b</title>", title: "日本"},
-	{page: "\xff\xfe<\x00t\x00i\x00t\x00l\x00e\x00>\x00A\x00<\x00/\x00t\x00i\x00t\x00l\x00e\x00>\x00", title: "A"},
+	{page: "\xff\xfe<\x00t\x00i\x00t\x00l\x00e\x00>\x00A\x00<\x00/\x00t\x00i\x00t\x00l\x00e\x00>\x00<\x00p\x00>\x00", title: "A"},
+	{page: "<title>café</title>", charset: "iso-8859-1", title: "café"},
+	{page: "<title>Grafana</title>", title: "Grafana"},
 	{page: strings.Repeat(" ", 2000) + "<title>café</title>\xc3", title: "café"},
 }
 
 func parse(page []byte, contentType string) (web.SitePreview, error) {
-	link := &url.URL{Host: "public.test"}
-	return readMetadata(decode(page, contentType)).preview(link, link)
+	return readMetadata(decode(page, contentType)).preview()
 }
 
 func TestParse(t *testing.T) {

@@ -191,12 +191,10 @@ func Parse(file []byte) (*Plan, error) {
 	if bytes.HasPrefix(file, []byte("PK\x03")) || bytes.HasPrefix(file, []byte("\xd0\xcf\x11\xe0")) {
 		return nil, errors.New("the file is a workbook: save it as tab-separated text or as CSV")
 	}
-	decoded, err := io.ReadAll(textfile.NewReader(bytes.NewReader(file)))
-	if _, ok := errors.AsType[*textfile.EncodingError](err); ok {
-		// Spreadsheets save in legacy encodings. All choices are ASCII, and px fills in the other columns again.
-		decoded, err = bytes.ToValidUTF8(file, []byte("\uFFFD")), nil
-	}
-	if err != nil {
+	// Spreadsheets save in legacy encodings. All choices are ASCII, and px fills in the other columns again.
+	decoded, _ := textfile.Decode(file, "")
+	decoded = bytes.ToValidUTF8(decoded, []byte("\uFFFD"))
+	if err := textfile.Check(decoded, 1); err != nil {
 		return nil, err
 	}
 	text := strings.NewReplacer("\r\n", "\n", "\r", "\n", "\x1a", "").Replace(string(decoded))
