@@ -50,7 +50,6 @@ func loadPackageConfig(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	cmdline.WarnOfSystemdDifferences(c.App.ErrWriter, packageConfig)
 	if isNamed("router") { // That router may have other TLS settings.
 		delete(variables, "PX_TLS")
 		delete(variables, "PX_TLS_CA")

@@ -10,15 +10,17 @@ import (
 func TestParseEnvFile(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"# it's a comment\n; too\n\nPX_A=1\r\n":       "map[PX_A:1]",
-		"ROUTER_OPTIONS=\"--a b\"\nPATH=/x\nPX_A=":    "map[PATH:/x PX_A: ROUTER_OPTIONS:--a b]",
-		" export PX_A = a b \nPX_B=1\nPX_B=$HOME # x": "map[PX_A:a b PX_B:$HOME # x]",
-		`PX_A=" a \"b\" \n "`:                         `map[PX_A: a "b" \n ]`,
-		"PX_A='a\\\nb'\nPX_B=a\\\nb":                  "map[PX_A:a\\\nb PX_B:ab]",
-		"# old Mac\rPX_A=1\rPX_B=2\r":                 "map[PX_A:1 PX_B:2]",
-		"# mixed\rPX_A=1\r\nPX_B=2\n":                 "map[PX_A:1 PX_B:2]",
-		"PX_A=1\nhunter2":                             "line 2: expected NAME=VALUE",
-		"\n\nPX_A=\"hunter2":                          "line 3: the closing quote is missing",
+		"# it's a comment\n; too\n\nPX_A=1\r\n":    "map[PX_A:1]",
+		"ROUTER_OPTIONS=\"--a b\"\nPATH=/x\nPX_A=": "map[PATH:/x PX_A: ROUTER_OPTIONS:--a b]",
+		" PX_A = a b \nPX_B=1\nPX_B=$HOME # x":     "map[PX_A:a b PX_B:$HOME # x]",
+		`PX_A=" a \"b\" \n "`:                      `map[PX_A: a "b" \n ]`,
+		"PX_A='a\\\nb'\nPX_B=a\\\nb":               "map[PX_A:a\\\nb PX_B:ab]",
+		"# old Mac\rPX_A=1\rPX_B=2\r":              "map[PX_A:1 PX_B:2]",
+		"# mixed\rPX_A=1\r\nPX_B=2\n":              "map[PX_A:1 PX_B:2]",
+		"PX_A=1\nhunter2":                          `line 2: expected NAME=VALUE, without "export"`,
+		"export PX_A=hunter2":                      `line 1: expected NAME=VALUE, without "export"`,
+		`PX_A='it'"'" 's' x "y"`:                   `map[PX_A:it'sx "y"]`,
+		"\n\nPX_A=\"hunter2":                       "line 3: the closing quote is missing",
 	} {
 		variables, err := ParseEnvFile(text)
 		got := fmt.Sprint(variables)

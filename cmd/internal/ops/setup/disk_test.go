@@ -12,7 +12,7 @@ func TestEditChangesOnlyTheNamedVariables(t *testing.T) {
 	for before, want := range map[string]string{
 		"":                                 added,
 		"# mine\nAB=1":                     "# mine\nAB=1" + added,
-		"A=1\nC=2\n export A='3'":          "#A=1\nC=2\n# export A='3'\n" + added,
+		"A=1\nC=2\n A='3'":                 "#A=1\nC=2\n# A='3'\n" + added,
 		"B=1\r\nC=2\r\n":                   "#B=1\r\nC=2\r\n" + added,
 		"A=\"1\n2\"\nB=3 \\\n4\nC=5\n":     "#A=\"1\n#2\"\n#B=3 \\\n#4\nC=5\n" + added,
 		"C=\"1\nA=part of another value\"": "C=\"1\nA=part of another value\"" + added,
