@@ -16,7 +16,7 @@ import (
 type Alerts struct {
 	alerts              []*alert          // the group's alerts, firing ones first
 	labels, annotations map[string]string // labels and annotations that all alerts of the group share
-	custom              string            // Grafana's title and message, if the user has changed their templates
+	custom              string            // what the user's templates add to Grafana's title and message
 	truncated           string            // how many alerts the sender has left out; "" for none
 }
 
@@ -64,13 +64,7 @@ func readAlerts(root *value, secrets []string) *Alerts {
 	g := &Alerts{
 		labels: set(root.get("commonLabels")), annotations: set(root.get("commonAnnotations")),
 		truncated: shorten(oneLine(strings.TrimLeft(text(root, "truncatedAlerts"), "0")), 20),
-	}
-	// Grafana's default title and message only repeat the alerts.
-	if title := text(root, "title"); !strings.HasPrefix(title, "[FIRING:") && !strings.HasPrefix(title, "[RESOLVED]") {
-		g.custom = title
-	}
-	if message := text(root, "message"); !strings.HasPrefix(message, "**Firing**") && !strings.HasPrefix(message, "**Resolved**") {
-		g.custom = joinNonBlank("\n", g.custom, markdownToMarkup(message))
+		custom:    sanitizeAndRedact(customGrafanaText(root), secrets),
 	}
 	groupLink, groupStatus := text(root, "externalURL"), root.get("status").str()
 	if groupLink != "" {

@@ -30,7 +30,7 @@ func TestAlertText(t *testing.T) {
 			"🔥 *Lag* · job=api · 1 of 2 alerts · since 22 Dec 08:41 UTC · http://am:9093/#/alerts?receiver=ops\n🔥 instance=b\n  b is slow: p95 is 3 s\n✅ instance=a"},
 		{"different names, truncated by the sender", `{"groupKey":"g","truncatedAlerts":7,"alerts":[{` + firing + `,"labels":{"alertname":"Lag","instance":"a"}},{` + firing + `,"labels":{"alertname":"Down","instance":"a"}}]}`,
 			"🔥 *Alerts* · instance=a · 2 alerts · since 22 Dec 08:41 UTC\nThe sender left out 7 more.\n🔥 *Down*\n🔥 *Lag*"},
-		{"Grafana's values", `{"title":"[FIRING:1] Lag","message":"**Firing**\n\nValue: A=3",` + grafana + `"labels":{"alertname":"Lag","grafana_folder":"api","__alert_rule_uid__":"x"},"panelURL":"http://g/d/1?viewPanel=2","values":{"B":1,"A":3.5},"valueString":"[ var='A' ]","imageURL":"http://g/1.png"}]}`,
+		{"Grafana's values", `{"title":"[FIRING:1] Lag","message":"**Firing**\n\nValue: A=3\nLabels:\n - alertname = Lag\nAnnotations:\n",` + grafana + `"labels":{"alertname":"Lag","grafana_folder":"api","__alert_rule_uid__":"x"},"panelURL":"http://g/d/1?viewPanel=2","values":{"B":1,"A":3.5},"valueString":"[ var='A' ]","imageURL":"http://g/1.png"}]}`,
 			"🔥 *Lag* · grafana_folder=api · since 22 Dec 08:41 UTC · http://g/d/1?viewPanel=2\nimage: http://g/1.png\nvalues: A=3.5 B=1"},
 		{"Grafana's error and a custom message", `{"message":"Call **ada**",` + grafana + `"labels":{"alertname":"DatasourceError"},"annotations":{"summary":"CPU is high","Error":"connection refused"},"values":null,"valueString":"[ no data ]"}]}`,
 			"🔥 *DatasourceError* CPU is high · since 22 Dec 08:41 UTC · http://g/rule\nError: connection refused\nvalues: [ no data ]\nCall *ada*"},
@@ -45,6 +45,28 @@ func TestAlertText(t *testing.T) {
 				t.Errorf("Group %q, text\n%s\nwant\n%s", n.Group, got, test.want)
 			}
 		})
+	}
+}
+
+func TestTextAddedToGrafanasDefaultsIsPosted(t *testing.T) {
+	const title = "[FIRING:1, RESOLVED:1] Disk full (db1 ops)"
+	const list = "\nValue: A=9.7e+06, B=1\nLabels:\n - alertname = Disk full\n - host = db1\n - team = ops\n" +
+		"Annotations:\n - description = one\ntwo\nSource: http://g/rule\nSilence: http://g/s?a=b&c\n"
+	const message = "**Firing**\n" + list + "\n\n**Resolved**\n" + list
+	const body = `{"groupKey":"g","title":%q,"message":%q,"alerts":[{"generatorURL":"http://g/rule","silenceURL":"http://g/s?a=b&c",
+		"labels":{"alertname":"Disk full","host":"db1","team":"ops"},"annotations":{"description":"one\ntwo"}}]}`
+	for name, c := range map[string]struct{ title, message, want string }{
+		"the defaults":     {title, message, ""},
+		"appended":         {title, message + "@ada http://wiki/disks", "@ada http://wiki/disks"},
+		"prepended":        {title, "@ada\n" + message, "@ada"},
+		"inserted":         {title, strings.Replace(message, "Source:", "Runbook: http://wiki\nSource:", 1), "Runbook: http://wiki"},
+		"a changed line":   {title, strings.Replace(message, "B=1", "B=1 (ask @ada)", 1), "Value: A=9.7e+06, B=1 (ask @ada)"},
+		"a longer title":   {title + " @ada", message, title + " @ada"},
+		"the same opening": {"[RESOLVED] Thanks", "**Firing**\nSilence: http://g/s", "[RESOLVED] Thanks\n*Firing*\nSilence: http://g/s"},
+	} {
+		if got := read(t, post("/hook/S"), fmt.Appendf(nil, body, c.title, c.message)).Alerts.custom; got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
 }
 

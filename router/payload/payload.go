@@ -2,10 +2,10 @@
 // a message. It has no sockets, no clock and no state. Start with Read in payload.go.
 //
 // form_body.go unwraps forms, and json_parse.go parses JSON within limits. The first reader that recognizes the JSON
-// displays it: alert_parse.go for Alertmanager and Grafana, git_forge_events.go for GitHub, Gitea, Forgejo and GitLab,
-// and chat_formats.go for bodies written for other chats, with slack_discord_blocks.go for their blocks and
-// markup_conversion.go for their markup. ntfy_gotify.go handles ntfy and Gotify. alert_message_plan.go decides which
-// message an alert belongs to, and alert_message_text.go writes that message.
+// displays it: alert_parse.go for Alertmanager and Grafana (with grafana_templates.go), git_forge_events.go for GitHub,
+// Gitea, Forgejo and GitLab, and chat_formats.go for bodies written for other chats, with slack_discord_blocks.go for
+// their blocks and markup_conversion.go for their markup. ntfy_gotify.go handles ntfy and Gotify. alert_message_plan.go
+// decides which message an alert belongs to, and alert_message_text.go writes that message.
 package payload
 
 import (

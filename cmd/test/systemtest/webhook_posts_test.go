@@ -181,6 +181,20 @@ func testPostsDuringADrainAndAKill(t *testing.T, posts int, mayRetry bool) {
 	}
 }
 
+// TestRepeatAfterAnotherRequestIsPosted covers a sender that retries without a delivery ID, at either of two routers.
+func TestRepeatAfterAnotherRequestIsPosted(t *testing.T) {
+	t.Parallel()
+	c := startWebhookCluster(t, 1, 2)
+	for i, text := range []string{"down", "up", "down", "down", "up", "up", "down"} {
+		if status, answer := post(t, c.url(i%2), text, "User-Agent", "healthchecks.io"); status != 200 {
+			t.Fatalf("post %d: %d %s", i, status, answer)
+		}
+	}
+	if got, want := c.messages(), []string{"down", "up", "down", "up", "down"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // alert returns Alertmanager's payload for a group of alerts, each firing or resolved.
 func alert(group string, fires ...bool) string {
 	var alerts []string

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/client"
@@ -15,9 +16,13 @@ import (
 	"positivity-exchange/resources/contain"
 )
 
-// retryWindow is how long an identical request counts as a retry of one that did not succeed. After that, it is a new
-// message.
-const retryWindow = time.Minute
+const (
+	// retryWindow is how long an identical request counts as a retry of one that did not succeed. After that, it is a
+	// new message.
+	retryWindow = time.Minute
+	// repeatLookBack is how many of a room's newest records are searched for a webhook's previous message.
+	repeatLookBack = 100
+)
 
 // delivery is a message that is being stored.
 type delivery struct {
@@ -29,9 +34,8 @@ type delivery struct {
 // deliver stores a message and waits for the result. It returns early if ctx ends or the sender disconnects, which
 // cancels sender, but the message is still stored. A retry waits for the delivery that is already in progress.
 func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhook, n post) error {
-	// The body's hash is not enough, because headers and the URL also affect the text.
-	textHash := sha256.Sum256([]byte(n.Text))
-	key := from.key + n.Delivery + string(n.bodyHash[:]) + string(textHash[:])
+	// Different bodies can have the same text, and headers and the URL also affect the text.
+	key := from.key + n.Delivery + string(n.bodyHash[:]) + textHash(n.Text)
 	defer contain.Crash()
 	h.mu.Lock()
 	d := h.deliveries[key]
@@ -63,25 +67,24 @@ func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhoo
 	if err := cmp.Or(sender.Err(), ctx.Err()); err != nil {
 		return err
 	}
-	if d.err != nil || !n.Repeats {
-		// Forget the delivery, so that an identical request is posted again instead of getting this result.
-		h.forgetDelivery(key, d)
-	}
+	h.forgetDelivery(key, d) // The sender gets the result, so its next request is not a retry.
 	return d.err
 }
 
 // store posts a delivery under an ID by which the room recognises a retry.
 func (h *Handler) store(d *delivery, key string, from *authenticatedWebhook, n post) {
 	p := client.Pending{Room: from.Room, Content: n.Text, Kind: comms.KindMessage, Literal: n.Literal}
-	switch {
-	case n.Delivery != "":
-		p.ID = attention.DeliveryPrefix + n.Delivery
-	case n.Repeats: // derive the ID from the body, because a retry may go to another router
-		p.ID = fmt.Sprint(attention.DeliveryPrefix, hex.EncodeToString(n.bodyHash[:12]), ".", time.Now().Unix()/60)
-	default:
-		p.ID = attention.WebhookPrefix + comms.NewSessionID()
-	}
-	d.err = contain.Run(h.ctx, func(ctx context.Context) error {
+	d.err = contain.Run(h.ctx, func(ctx context.Context) (err error) {
+		switch {
+		case n.Delivery != "":
+			p.ID = attention.DeliveryPrefix + n.Delivery
+		case n.Repeats:
+			if p.ID, err = h.repeatableID(ctx, from, n.Text); err != nil {
+				return err
+			}
+		default:
+			p.ID = attention.WebhookPrefix + comms.NewSessionID()
+		}
 		return h.Rooms.Say(ctx, from.person(), p, n.Delivery != "" || n.Repeats)
 	})
 	close(d.done)
@@ -90,6 +93,37 @@ func (h *Handler) store(d *delivery, key string, from *authenticatedWebhook, n p
 		defer h.mu.Unlock()
 		h.forgetDelivery(key, d)
 	})
+}
+
+// repeatableID returns the ID for a message whose sender retries without a delivery ID, possibly at another router. The
+// message is a retry, and gets the stored ID, if it equals the sender's previous message of less than retryWindow ago.
+// So "down", "up", "down" are three messages. Routers that receive a new message at once derive the same ID from the room.
+func (h *Handler) repeatableID(ctx context.Context, from *authenticatedWebhook, text string) (string, error) {
+	page, err := h.Rooms.History(ctx, comms.History{Room: from.Room, Before: comms.MaxSeq, Limit: repeatLookBack, Brief: true})
+	if err != nil {
+		return "", err
+	}
+	prefix := attention.DeliveryPrefix + textHash(text) + "."
+	var newest uint64
+	var previous comms.Record
+	for _, r := range page.Records {
+		newest = r.Seq
+		if r.User == from.User && attention.IsByWebhook(r) {
+			previous = r
+		}
+	}
+	if !strings.HasPrefix(previous.ID, prefix) || time.Since(time.UnixMilli(previous.Time)) >= retryWindow {
+		return fmt.Sprint(prefix, newest), nil
+	}
+	if part, isPart := comms.FindPart(previous.ID); isPart {
+		return part.Of, nil
+	}
+	return previous.ID, nil
+}
+
+func textHash(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:12])
 }
 
 // forgetDelivery removes a delivery, so that the next request with its key starts a new one. The caller holds mu.
