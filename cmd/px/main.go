@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	_ "time/tzdata" // for systems without zone files
+
+	_ "golang.org/x/crypto/x509roots/fallback" // for systems without CA certificates
 
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/tui"
@@ -21,7 +24,6 @@ const (
 )
 
 func main() {
-	service.ApplyTimeZone()
 	service.LimitMemory()
 	ctx, editing := tui.WithEditor(context.Background())
 	ctx, cancel := service.WithSignals(ctx, editing, exitInterrupted)

@@ -16,13 +16,11 @@ description: |
 overrides:
   deb:
     conflicts: [px]
-    depends: [passwd, procps] # useradd; /bin/kill in ExecReload
-    recommends: [ca-certificates]
+    depends: [ca-certificates, passwd, procps, tzdata] # passwd has useradd, and procps the /bin/kill in ExecReload
     suggests: [systemd] # the client does not need it
   rpm:
     conflicts: [px]
-    depends: [/bin/sh, /usr/bin/getent, coreutils, sed, shadow-utils, util-linux]
-    recommends: [ca-certificates]
+    depends: [/bin/sh, /usr/bin/getent, ca-certificates, coreutils, sed, shadow-utils, tzdata, util-linux]
     suggests: [systemd]
 rpm:
   buildhost: localhost

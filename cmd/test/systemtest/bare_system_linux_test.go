@@ -1,13 +1,12 @@
 package systemtest
 
-// The container image has neither zone files nor CA certificates, so px must bring both.
+// px uses the system's zone files and CA certificates, and Go's copies on a system that has none.
 
 import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"io"
 	"log"
 	"net"
@@ -45,8 +44,7 @@ func onBareSystem(t *testing.T, prepare string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// TestTimeZonesWithoutZoneFiles leaves Go's own, older zones in place, as on a machine that has built px.
-func TestTimeZonesWithoutZoneFiles(t *testing.T) {
+func TestTimeZonesComeFromTheSystem(t *testing.T) {
 	t.Parallel()
 	// A zone file with no transitions and the offset +04:16, which is 0x3c00 seconds.
 	header := "TZif" + strings.Repeat("\x00", 32) + "\x00\x00\x00\x01\x00\x00\x00\x04"
@@ -56,11 +54,8 @@ func TestTimeZonesWithoutZoneFiles(t *testing.T) {
 	}
 	const install = "install -D $ZONE_FILE /usr/share/zoneinfo/America/Vancouver"
 	for name, c := range map[string]struct{ prepare, want string }{
-		"the built-in zone is current":   {"", "-07:00"},
+		"without zone files":             {"export TZ=Asia/Calcutta", "+05:30"},
 		"the system's zone has priority": {install, "+04:16"},
-		"the system's zone is outdated":  {install + "; echo '# version 2025b' >/usr/share/zoneinfo/tzdata.zi", "-07:00"},
-		"the system lacks an older name": {install + "; export TZ=Canada/Pacific", "-07:00"},
-		"ZONEINFO names further zones":   {`export TZ=Vancouver ZONEINFO="${ZONE_FILE%/*}"`, "+04:16"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -81,9 +76,9 @@ func TestTimeZonesWithoutZoneFiles(t *testing.T) {
 	}
 }
 
-func TestPrivateCAIsAddedToTheBuiltInRoots(t *testing.T) {
+func TestPrivateCABesideThePublicOnes(t *testing.T) {
 	t.Parallel()
-	private, other := signedByNewCA(t), signedByNewCA(t)
+	private := signedByNewCA(t)
 	privateCert, err := tls.LoadX509KeyPair(private.Cert, private.Key)
 	if err != nil {
 		t.Fatal(err)
@@ -93,25 +88,28 @@ func TestPrivateCAIsAddedToTheBuiltInRoots(t *testing.T) {
 	if err := os.WriteFile(config, []byte("SSL_CERT_FILE="+private.CA+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const inFile = "export SSL_CERT_FILE=$CA"
+	public := filepath.Join(t.TempDir(), "public.pem")
+	if out, err := exec.Command("sh", "-c", `go run positivity-exchange/resources/package/cabundle >"$0"`, public).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	const likeTheImage = "install -D $PUBLIC " + systemBundle + "; "
 	for name, c := range map[string]struct {
 		prepare                 string
 		wantPrivate, wantPublic bool
 	}{
-		"no private CA":            {"", false, true},
-		"SSL_CERT_FILE":            {inFile, true, true},
-		"SSL_CERT_DIR":             {"export SSL_CERT_DIR=${CA%/*}", true, true},
-		"the configuration file":   {"unset SSL_CERT_FILE; export PX_ENV_FILE=$CONFIG", true, true},
-		"a missing file":           {inFile + ".missing", false, true},
-		"in the default directory": {"export SSL_CERT_FILE=/etc/ssl/certs/ca.pem; install -D $CA $SSL_CERT_FILE", true, true},
-		"the system has roots":     {inFile + "; install -D $OTHER_CA " + systemBundle, true, false},
+		"without CA files":         {"", false, true},
+		"no private CA":            {likeTheImage, false, true},
+		"in the default directory": {likeTheImage + "cp $CA /etc/ssl/certs/ca.pem", true, true},
+		"SSL_CERT_FILE":            {likeTheImage + "export SSL_CERT_FILE=$CA", true, true},
+		"SSL_CERT_DIR":             {likeTheImage + "export SSL_CERT_DIR=${CA%/*}", true, true},
+		"the configuration file":   {likeTheImage + "unset SSL_CERT_FILE; export PX_ENV_FILE=$CONFIG", true, true},
 		"as the system's bundle":   {"install -D $CA " + systemBundle, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			probe := func(url string) string {
 				cmd := onBareSystem(t, c.prepare, "up", "--check-config", "--data", t.TempDir(), "--s3-url", url+"/chat")
-				cmd.Env = append(cmd.Env, "PX_S3_ACCESS_KEY=a", "PX_S3_SECRET_KEY=s", "CA="+private.CA, "OTHER_CA="+other.CA, "CONFIG="+config)
+				cmd.Env = append(cmd.Env, "PX_S3_ACCESS_KEY=a", "PX_S3_SECRET_KEY=s", "CA="+private.CA, "PUBLIC="+public, "CONFIG="+config)
 				out, errs, _ := runCommand(cmd)
 				return out + errs
 			}
@@ -123,47 +121,6 @@ func TestPrivateCAIsAddedToTheBuiltInRoots(t *testing.T) {
 				t.Errorf("want trust in the public CA to be %t, got: %s", c.wantPublic, out)
 			}
 		})
-	}
-}
-
-func TestUnusableCAFileIsReported(t *testing.T) {
-	t.Parallel()
-	ca, dir := signedByNewCA(t).CA, t.TempDir()
-	for prepare, want := range map[string]string{
-		"export SSL_CERT_FILE=$CA":                                                 "",
-		"install -D $CA " + systemBundle:                                           "",
-		"export SSL_CERT_FILE=/dev/null":                                           "",
-		"export SSL_CERT_FILE=no.pem":                                              "cannot use SSL_CERT_FILE: open no.pem: no such file",
-		`export SSL_CERT_FILE=bom.pem; printf '\357\273\277' | cat - $CA >bom.pem`: "bom.pem has no certificate in PEM format",
-		"install -D /dev/null " + systemBundle:                                     systemBundle + " has no certificate in PEM format",
-	} {
-		cmd := onBareSystem(t, prepare, "up", "--check-config", "--data", t.TempDir())
-		cmd.Dir, cmd.Env = dir, append(cmd.Env, "CA="+ca)
-		_, errs, code := runCommand(cmd)
-		if code != 0 || !strings.Contains(errs, want) || strings.Contains(errs, "warning") != (want != "") {
-			t.Errorf("%s: got status %d and %q, want 0 and the warning %q", prepare, code, errs, want)
-		}
-	}
-}
-
-func TestRootChecksTheCAFileAsTheServersUser(t *testing.T) {
-	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Skip("this test requires root")
-	}
-	data, err := os.MkdirTemp("", "px-data-") // Other users cannot enter the parent of t.TempDir.
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer os.RemoveAll(data)
-	identity := filepath.Join(data, "cluster.json")
-	if err := errors.Join(os.WriteFile(identity, nil, 0o600), os.Chown(identity, 1, 1), os.Chown(data, 1, 1)); err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.Command(pxBinary(), "up", "--check-config", "--data", data)
-	cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+signedByNewCA(t).CA) // Only root may read it.
-	if _, errs, _ := runCommand(cmd); !strings.Contains(errs, "cannot use SSL_CERT_FILE") {
-		t.Errorf("got %q, want a warning", errs)
 	}
 }
 
@@ -186,7 +143,7 @@ func namingPublicCA(t *testing.T) tls.Certificate {
 	t.Helper()
 	var issuer x509.Certificate
 	for root := range bundle.Roots() {
-		if cert, err := x509.ParseCertificate(root.Certificate); err == nil {
+		if cert, err := x509.ParseCertificate(root.Certificate); err == nil && root.Constraint == nil {
 			issuer.RawSubject = cert.RawSubject
 		}
 	}
