@@ -19,7 +19,7 @@ func helpCommand() *cli.Command {
 		UsageText: "px help [COMMAND | TOPIC | WORD...]\nexample: px help user register\nexample: px help storage | less",
 		Description: "The manual is built into px, and its pages are printed as Markdown. If a topic has the name of a command, " +
 			"add .md to print the manual page instead of the command's help, as in px help web.md. " +
-			"For other words, such as tls, px lists the manual's headings that contain them. The topics are:\n" + topicLines(),
+			"For other words, such as tls, px lists the manual's sections that contain them. The topics are:\n" + topicLines(),
 		Action: runHelp,
 	}
 }
@@ -40,7 +40,7 @@ func runHelp(c *cli.Context) error {
 		_, err = io.WriteString(c.App.Writer, text)
 		return err
 	}
-	headings := docs.SearchHeadings(strings.Join(words, " "))
+	headings := docs.Search(strings.Join(words, " "))
 	if len(headings) == 0 {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,12 +46,12 @@ func TestReferencesAreCurrent(t *testing.T) {
 	}
 }
 
-const commandConventions = `px --help lists the commands. To print one command's section of this page, run px COMMAND --help.
+const commandConventions = `px --help lists the commands. px COMMAND --help prints a command's section of this page, with examples and all of its options.
 
 - Flags may come before or after a command's arguments. With px send and px edit, flags must come before the message text.
 - Unless its description says that a flag may be repeated, px uses the last value and prints a warning.
 - Many flags can also be set with an environment variable, which is shown in brackets after the flag's description.
-- A flag overrides its environment variable. The environment overrides the file given with --env-file.
+- A flag overrides its environment variable. The environment overrides the file given with --env-file, which every command with options accepts.
 - The exit status is 0 for success, 1 for failure, 2 for a usage error and 130 for an interrupt.
 - Without --secret-file, px reads the cluster secret from the environment variable PX_SECRET, if it is set.
 - The environment variable PX_REQUEST_TIMEOUT sets how long a command waits to connect to a router, and how long it waits for each response (default: 10s).
@@ -58,46 +59,123 @@ const commandConventions = `px --help lists the commands. To print one command's
 
 func commandReference(app *cli.App) string {
 	var out strings.Builder
-	out.WriteString("# Command reference\n\n" + generatedNotice + markdownText(commandConventions))
+	out.WriteString("# Command reference\n\n" + generatedNotice + markdownText(commandConventions) + "\n")
 	for _, group := range cmdline.AppHelp(app).Sections {
-		if group.Heading != "" {
-			fmt.Fprintf(&out, "\n| %s | |\n|---|---|\n", group.Heading)
-		}
+		var links []string
 		for _, row := range group.Rows {
-			fmt.Fprintf(&out, "| [`px %s`](#px-%[1]s) | %s |\n", row.Term, markdownCell(row.Text))
+			links = append(links, fmt.Sprintf("[%s](#px-%[1]s)", row.Term))
+		}
+		if links != nil {
+			fmt.Fprintf(&out, "- **%s:** %s\n", group.Heading, strings.Join(links, ", "))
 		}
 	}
-	firstUse := map[string]string{} // by the text of a table of flags
+	var pages []cmdline.HelpPage
 	for _, command := range app.VisibleCommands() {
 		page := cmdline.CommandHelp(app, command)
 		if command.Name == "help" { // Omit the list of topics, so that a new page does not change this one.
 			page.Sections = nil
 		}
-		writeCommandSection(&out, page, firstUse)
+		pages = append(pages, page)
+	}
+	shared := findSharedOptions(pages)
+	out.WriteString("\n## Shared options\n\nEach command's section names those that it accepts, either singly or as a whole group.\n")
+	for _, group := range shared {
+		fmt.Fprintf(&out, "\n### %s\n", group.Heading)
+		writeRows(&out, group.Rows)
+	}
+	for _, page := range pages {
+		writeCommandSection(&out, page, shared)
 	}
 	return out.String()
 }
 
-// writeCommandSection formats one command. In place of a long table that an earlier command has, it links to that one.
-func writeCommandSection(out *strings.Builder, page cmdline.HelpPage, firstUse map[string]string) {
-	fmt.Fprintf(out, "\n## %s\n\n%s.\n\n```sh\n%s\n```\n\n```\n%s\n```\n", page.Name, markdownText(strings.ToUpper(page.Summary[:1])+page.Summary[1:]),
-		strings.Join(page.Examples, "\n"), strings.Join(page.Usages, "\n"))
-	for _, s := range page.Sections {
-		var table strings.Builder
-		for _, row := range s.Rows {
-			fmt.Fprintf(&table, "| `%s` | %s |\n", strings.ReplaceAll(row.Term, "|", `\|`), markdownCell(row.Text))
+func isOption(row cmdline.Row) bool { return strings.HasPrefix(row.Term, "--") }
+
+// sharedOptions are the options that several commands have, grouped by topic.
+type sharedOptions []cmdline.Section
+
+// findSharedOptions returns the most common description of each flag, if several commands have it.
+func findSharedOptions(pages []cmdline.HelpPage) (shared sharedOptions) {
+	uses, best := map[cmdline.Row]int{}, map[string]cmdline.Row{}
+	for _, page := range pages {
+		for _, section := range page.Sections {
+			for _, row := range section.Rows {
+				uses[row]++
+				if isOption(row) && uses[row] > max(1, uses[best[row.Term]]) {
+					best[row.Term] = row
+				}
+			}
 		}
-		switch first := firstUse[table.String()]; {
+	}
+	for _, page := range pages {
+		for _, section := range page.Sections {
+			for _, row := range section.Rows {
+				if best[row.Term] != row {
+					continue
+				}
+				delete(best, row.Term)
+				i := slices.IndexFunc(shared, func(s cmdline.Section) bool { return s.Heading == section.Heading })
+				if i < 0 {
+					i, shared = len(shared), append(shared, cmdline.Section{Heading: section.Heading})
+				}
+				shared[i].Rows = append(shared[i].Rows, row)
+			}
+		}
+	}
+	return shared
+}
+
+// split returns the names of the shared groups and flags among a command's options, and the other options.
+func (shared sharedOptions) split(options []cmdline.Row) (names []string, own []cmdline.Row) {
+	own = slices.Clone(options)
+	for _, group := range shared {
+		var flags []string
+		for _, row := range group.Rows {
+			if i := slices.Index(own, row); i >= 0 {
+				flags, own = append(flags, "`"+strings.Fields(row.Term)[0]+"`"), slices.Delete(own, i, i+1)
+			}
+		}
+		if len(flags) == len(group.Rows) {
+			flags = []string{fmt.Sprintf("[%s](#%s)", group.Heading, strings.ReplaceAll(strings.ToLower(group.Heading), " ", "-"))}
+		}
+		names = append(names, flags...)
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == "`--env-file`" }), own
+}
+
+func writeCommandSection(out *strings.Builder, page cmdline.HelpPage, shared sharedOptions) {
+	summary := markdownText(strings.ToUpper(page.Summary[:1]) + page.Summary[1:])
+	fmt.Fprintf(out, "\n## %s\n\n%s.\n", page.Name, summary)
+	isGroup := slices.ContainsFunc(page.Sections, func(s cmdline.Section) bool { return s.Heading == "Commands" })
+	if !isGroup || slices.ContainsFunc(page.Usages, func(usage string) bool { return !strings.Contains(usage, "COMMAND") }) {
+		fmt.Fprintf(out, "\n```\n%s\n```\n", strings.Join(page.Usages, "\n"))
+	}
+	var options []cmdline.Row
+	for _, s := range page.Sections {
+		switch {
 		case s.Text != "":
 			fmt.Fprintf(out, "\n%s\n", markdownText(s.Text))
 		case s.Literal != nil:
 			fmt.Fprintf(out, "\n```\n%s\n```\n", strings.Join(s.Literal, "\n"))
-		case first != "" && s.Heading != "" && s.Heading != "Options":
-			fmt.Fprintf(out, "\n%s: the same flags as [`%s`](#%s).\n", s.Heading, first, strings.ReplaceAll(first, " ", "-"))
-		default:
-			firstUse[table.String()] = page.Name
-			fmt.Fprintf(out, "\n| %s | |\n|---|---|\n%s", s.Heading, &table)
+		case isOption(s.Rows[0]):
+			options = append(options, s.Rows...)
+		case s.Heading != "Commands": // Each subcommand has its own section.
+			writeRows(out, s.Rows)
 		}
+	}
+	names, own := shared.split(options)
+	writeRows(out, own)
+	if len(names) > 0 {
+		fmt.Fprintf(out, "\nShared options: %s.\n", strings.Join(names, ", "))
+	}
+}
+
+func writeRows(out *strings.Builder, rows []cmdline.Row) {
+	if len(rows) > 0 {
+		out.WriteString("\n")
+	}
+	for _, row := range rows {
+		fmt.Fprintf(out, "- `%s`: %s\n", row.Term, markdownText(row.Text))
 	}
 }
 
@@ -130,7 +208,7 @@ func slashCommandReference() string {
 }
 
 var (
-	flagOrVariable = regexp.MustCompile(`\B--[a-z][a-z-]*|\$?\b(?:PX|NATS)_[A-Z_]*`)
+	flagOrVariable = regexp.MustCompile(`\B--[a-z][a-z0-9-]*|\$?\b(?:PX|NATS)_[A-Z0-9_]*`)
 	topicMention   = regexp.MustCompile(`See px help [a-z-]+(?: and px help [a-z-]+)?\.(?:md\b)?`)
 )
 

@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -9,44 +10,49 @@ import (
 // Heading is the title of a page or of one of its sections.
 type Heading struct{ Topic, Text string }
 
-// SearchHeadings returns the headings that contain all words of query, in any case. Those that have the words in
-// another form, such as "Upgrading" for "upgrade", come last. It omits the command reference, which px --help covers.
-func SearchHeadings(query string) []Heading {
-	wanted := wordsOf(query)
+// Search returns the headings of the sections that contain all words of query, in any case or form, such as "Upgrading"
+// for "upgrade". Matches in a heading come first. It omits the command reference, which px --help covers.
+func Search(query string) []Heading {
+	wanted := stems(wordsOf(query))
 	if len(wanted) == 0 {
 		return nil
 	}
-	var exact, inflected []Heading
+	var inHeading, inText []Heading
 	for _, topic := range Topics() {
 		if topic == "commands" {
 			continue
 		}
 		page, _ := Page(topic)
-		for _, text := range headingsOf(page) {
-			switch words := wordsOf(text); {
-			case containsAll(words, wanted):
-				exact = append(exact, Heading{topic, text})
-			case containsAll(stems(words), stems(wanted)):
-				inflected = append(inflected, Heading{topic, text})
+		for _, s := range sectionsOf(page) {
+			switch {
+			case containsAll(stems(wordsOf(s.heading)), wanted):
+				inHeading = append(inHeading, Heading{topic, s.heading})
+			case containsAll(stems(wordsOf(s.heading+" "+linkTarget.ReplaceAllString(s.text, ""))), wanted):
+				inText = append(inText, Heading{topic, s.heading})
 			}
 		}
 	}
-	return append(exact, inflected...)
+	return append(inHeading, inText...)
 }
 
-// headingsOf returns the text of a Markdown page's headings. Comments in code blocks are not headings.
-func headingsOf(page string) (headings []string) {
+var linkTarget = regexp.MustCompile(`\]\([^)]*\)`)
+
+type section struct{ heading, text string }
+
+// sectionsOf splits a Markdown page at its headings. Comments in code blocks are not headings.
+func sectionsOf(page string) (sections []section) {
 	inCode := false
 	for line := range strings.Lines(page) {
-		marks, text, _ := strings.Cut(line, " ")
-		switch {
-		case strings.HasPrefix(strings.TrimSpace(line), "```"):
+		if strings.HasPrefix(strings.TrimSpace(line), "```") {
 			inCode = !inCode
-		case !inCode && marks != "" && strings.Trim(marks, "#") == "":
-			headings = append(headings, strings.TrimSpace(strings.ReplaceAll(text, "`", "")))
+		}
+		if marks, text, _ := strings.Cut(line, " "); !inCode && marks != "" && strings.Trim(marks, "#") == "" {
+			sections = append(sections, section{heading: strings.TrimSpace(strings.ReplaceAll(text, "`", ""))})
+		} else if len(sections) > 0 {
+			sections[len(sections)-1].text += line
 		}
 	}
-	return headings
+	return sections
 }
 
 func wordsOf(text string) []string {

@@ -7,8 +7,17 @@ import (
 
 func TestHeadingsExcludeCodeAndText(t *testing.T) {
 	page := "# Title\n#general is a room\n\n ```sh\n# a comment\n ```\n### `ping` and `pong`\n indented\n"
-	if got, want := headingsOf(page), []string{"Title", "ping and pong"}; !slices.Equal(got, want) {
+	want := []section{{"Title", "#general is a room\n\n ```sh\n# a comment\n ```\n"}, {"ping and pong", " indented\n"}}
+	if got := sectionsOf(page); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWordsInTheTextAreFound(t *testing.T) {
+	for _, word := range []string{"offboard", "gdpr"} {
+		if got := Search(word); !slices.ContainsFunc(got, func(h Heading) bool { return h.Topic == "operations" }) {
+			t.Errorf("%s: got %v, want a section of the page operations", word, got)
+		}
 	}
 }
 
@@ -22,12 +31,12 @@ func TestFormsOfAWordHaveOneStem(t *testing.T) {
 
 func TestEveryHeadingIsFound(t *testing.T) {
 	page, _ := Page("backup")
-	for _, text := range headingsOf(page) {
-		if got := SearchHeadings(text); !slices.Contains(got, Heading{"backup", text}) {
-			t.Errorf("%s: got %v", text, got)
+	for _, s := range sectionsOf(page) {
+		if got := Search(s.heading); !slices.Contains(got, Heading{"backup", s.heading}) {
+			t.Errorf("%s: got %v", s.heading, got)
 		}
 	}
-	if got := SearchHeadings("?"); got != nil {
+	if got := Search("?"); got != nil {
 		t.Errorf("a query without words: got %v", got)
 	}
 }
