@@ -11,22 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// fillBatch is how many records fillStore writes in one transaction.
+// fillBatch is how many records fillRooms writes in one transaction.
 const fillBatch = 1000
-
-// numberedText returns the text of a stored message whose content does not matter.
-func numberedText(seq int) string { return fmt.Sprintf("message number %-9d", seq) }
-
-// fillStore writes count messages to each room, with the text that textFor returns for each sequence.
-func fillStore(ctx context.Context, dir string, rooms []string, count int, textFor func(seq int) string) error {
-	now := time.Now().UnixMilli()
-	return fillRooms(ctx, dir, rooms, func(string) (int, func(int) roomlog.Record) {
-		return count, func(seq int) roomlog.Record {
-			user := fmt.Sprintf("user-%d", seq%50)
-			return roomlog.Record{Kind: roomlog.KindMessage, User: user, Time: now, Content: textFor(seq)}
-		}
-	})
-}
 
 // roomContent returns the number of a room's messages, and a function that generates them in order.
 type roomContent func(room string) (count int, message func(seq int) roomlog.Record)
@@ -71,19 +57,6 @@ func fillRooms(ctx context.Context, dir string, rooms []string, content roomCont
 		}
 	}
 	return nil
-}
-
-// roomPerPartition returns one room name for each partition.
-func roomPerPartition() []string {
-	rooms := make([]string, membership.Partitions)
-	for i, left := 0, len(rooms); left > 0; i++ {
-		name := fmt.Sprintf("filled-%d", i)
-		if p := membership.Partition(name); rooms[p] == "" {
-			rooms[p] = name
-			left--
-		}
-	}
-	return rooms
 }
 
 // copyStore copies a filled store, so that a run does not change the original.

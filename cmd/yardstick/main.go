@@ -22,7 +22,7 @@ func main() {
 }
 
 func newApp() *cli.App {
-	commands := []*cli.Command{busyRoomCommand(), readCommand(), serveNATSCommand()}
+	commands := []*cli.Command{serveNATSCommand()}
 	for _, s := range scenarios() {
 		commands = append(commands, s.command())
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"time"
 
 	"positivity-exchange/cmd/internal/load/stress"
 )
@@ -100,3 +101,5 @@ func (f *metrics) print() {
 		fmt.Println()
 	}
 }
+
+func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

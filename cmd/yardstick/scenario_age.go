@@ -21,7 +21,7 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// The other scenarios start with little history. This one shows which costs grow with the years.
+// This scenario shows which costs grow with the years.
 
 const (
 	// scanTime is the wait after the indexing. Meanwhile, the shards scan their newly opened partitions as they do every
@@ -88,7 +88,6 @@ type ageRun struct {
 	cluster    *agedCluster
 	user       *client.Session
 	commandCPU time.Duration // of the current step's px command
-	openings   int           // see timeOpenings
 	spent      []spentCPU
 	results    metrics
 
@@ -130,11 +129,9 @@ func (r *ageRun) steps() []ageStep {
 			return err
 		}},
 		{"erasure", 1, r.erase},
-		{"streaming", 1, r.stream},
 		{"export", 1, command("export", filepath.Join(r.cluster.dir, "export.jsonl"))},
 		{"join", 1, r.join}, // precedes the deletion, whose erasure continues for minutes
 		{"user-deletion", 1, command("user", "delete", leaver, "--yes", "--router", machineAddr(0))},
-		{"backlog", 1, r.openDuringBacklog},
 		{"crash", 1, func(int) error {
 			r.cluster.servers[1].Kill()
 			r.cluster.servers = slices.Delete(r.cluster.servers, 1, 2)
@@ -169,11 +166,6 @@ func (r *ageRun) measure() (err error) {
 	for _, step := range r.steps() {
 		if wanted := r.StringSlice("step"); len(wanted) > 0 && !slices.Contains(wanted, step.name) {
 			continue
-		}
-		if step.name == "backlog" {
-			if err := r.deleteOldMessages(); err != nil {
-				return err
-			}
 		}
 		if err := r.record(step); err != nil {
 			return err
@@ -371,4 +363,17 @@ func (r *ageRun) join(int) error {
 	}
 	r.cluster.servers = append(r.cluster.servers, shard)
 	return awaitIndex(r.ctx, r.user)
+}
+
+// roomPerPartition returns one room name for each partition.
+func roomPerPartition() []string {
+	rooms := make([]string, membership.Partitions)
+	for i, left := 0, len(rooms); left > 0; i++ {
+		name := fmt.Sprintf("filled-%d", i)
+		if p := membership.Partition(name); rooms[p] == "" {
+			rooms[p] = name
+			left--
+		}
+	}
+	return rooms
 }

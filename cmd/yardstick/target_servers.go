@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -182,4 +183,38 @@ func activeShards(report comms.StatusReport) (n int) {
 		}
 	}
 	return n
+}
+
+// request sends a command and waits for its response, an event of type E.
+func request[E comms.Event](conn *comms.Conn, c comms.Command) (answer E, err error) {
+	if err := conn.WriteCommand(c); err != nil {
+		return answer, err
+	}
+	for {
+		event, err := conn.ReadEvent()
+		if err != nil {
+			return answer, err
+		}
+		switch event := event.(type) {
+		case E:
+			return event, nil
+		case comms.Error:
+			return answer, &event
+		case comms.Redirect:
+			return answer, errors.New("redirected to another shard")
+		}
+	}
+}
+
+// connectReader connects a user to the target's shard.
+func connectReader(b *bench, r runningTarget) (*comms.Conn, error) {
+	ticket, err := r.dialect.Login(b.Context.Context, "reader")
+	if err != nil {
+		return nil, err
+	}
+	nc, err := r.dialect.Connect(b.Context.Context, r.shardAddr, "reader", ticket)
+	if err != nil {
+		return nil, err
+	}
+	return comms.NewClientConn(nc), nil
 }

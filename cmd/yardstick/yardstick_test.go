@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/cmd/internal/load/stress"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/testkit/testlevel"
+	"positivity-exchange/shard/roomlog"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -92,16 +93,14 @@ func TestRatiosPairResultsOfSameRound(t *testing.T) {
 
 // TestFillWritesValidStore checks that the data written by fill opens as a valid room log.
 func TestFillWritesValidStore(t *testing.T) {
-	rooms := roomPerPartition()
-	seen := map[int]bool{}
-	for _, room := range rooms {
-		seen[membership.Partition(room)] = true
-	}
-	if len(seen) != membership.Partitions {
-		t.Fatalf("rooms in %d partitions", len(seen))
+	rooms := []string{"first", "second"}
+	content := func(string) (int, func(int) roomlog.Record) {
+		return 2500, func(int) roomlog.Record {
+			return roomlog.Record{Kind: roomlog.KindMessage, User: "ada", Content: "text"}
+		}
 	}
 	dir, copied := t.TempDir(), t.TempDir()+"/copy"
-	if err := fillStore(t.Context(), dir, rooms[:2], 2500, numberedText); err != nil {
+	if err := fillRooms(t.Context(), dir, rooms, content); err != nil {
 		t.Fatal(err)
 	}
 	if err := copyStore(dir, copied); err != nil {

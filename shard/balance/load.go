@@ -2,7 +2,8 @@ package balance
 
 import "positivity-exchange/membership"
 
-// The CPU time of a shard on SQLite, in microseconds, as yardstick weights measures it. Plans depend only on the ratio.
+// The CPU time of a shard on SQLite, in microseconds, at 500 messages a second in 200 rooms. The two costs follow from
+// runs with 1 and 30 readers in each room. Plans depend only on the ratio.
 const (
 	recordCost   = 450
 	deliveryCost = 15

@@ -1,13 +1,11 @@
 package systemtest
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
-	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
 // openThread opens a thread of #general, and reads frames until its summary is as given.
@@ -82,33 +80,4 @@ func TestThreadIsCompleteAfterChangesAndFailover(t *testing.T) {
 	page.openThread(root.Seq, "2 replies")
 	postReply(t, ada, "general", root, "after the failover")
 	page.openThread(root.Seq, "3 replies")
-}
-
-// BenchmarkOldThread opens a thread whose root is 100,000 messages back.
-func BenchmarkOldThread(b *testing.B) {
-	for servers, name := range []string{"SQLite", "JetStream"} {
-		b.Run(name, func(b *testing.B) {
-			if servers > 0 {
-				b.Setenv("PX_STORE", natstest.URLs(natstest.StartCluster(b, servers)))
-			}
-			dir := b.TempDir()
-			startShard(b, dir, "s1", "--rate-limit", "off")
-			router := startRouter(b, dir).addr("client")
-			ada := connectTo(b, "ada", router)
-			drainEvents(ada)
-			root := comms.Answer{User: "ada", Seq: postAll(b, ada, "general", "the question")}
-			for range 10 {
-				postReply(b, ada, "general", root, "an answer")
-				postFiller(b, ada, 10_000)
-			}
-			url, readers := startWeb(b, dir, router).addr("url"), 0
-			for b.Loop() {
-				b.StopTimer()
-				readers++
-				page := openGeneral(b, url, fmt.Sprint("reader", readers))
-				b.StartTimer()
-				page.openThread(root.Seq, "10 replies")
-			}
-		})
-	}
 }

@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"positivity-exchange/resources/testkit/testlevel"
@@ -51,35 +50,4 @@ func TestLongWebDirectoryPagesAndLastRoomIsKept(t *testing.T) {
 	p.eval("history.replaceState(null, '', '/')")
 	p.reload()
 	p.see("#header", "project-100")
-}
-
-// BenchmarkWebKeyWithManyRooms compares the browser's CPU time for a key with 10 and with 250 rooms.
-func BenchmarkWebKeyWithManyRooms(b *testing.B) {
-	pages := []*tab{pageWithRooms(b, 10), pageWithRooms(b, 250)}
-	for _, p := range pages {
-		p.do("Performance.enable", params{"timeDomain": "threadTicks"})
-	}
-	var seconds [2]float64
-	for b.Loop() {
-		for i, p := range pages {
-			before := p.taskSeconds()
-			p.do("Input.dispatchKeyEvent", params{"type": "keyDown", "key": "a", "text": "a"})
-			p.eval("new Promise(drawn => requestAnimationFrame(() => setTimeout(drawn)))")
-			seconds[i] += p.taskSeconds() - before
-		}
-	}
-	b.ReportMetric(1000*seconds[0]/float64(b.N), "ms/key-10")
-	b.ReportMetric(1000*seconds[1]/float64(b.N), "ms/key-250")
-	b.ReportMetric(seconds[1]/seconds[0], "ratio")
-}
-
-// taskSeconds returns the CPU time of the page's main thread.
-func (p *tab) taskSeconds() float64 {
-	type metric struct {
-		Name  string
-		Value float64
-	}
-	var result struct{ Metrics []metric }
-	p.call(p.session, "Performance.getMetrics", nil, &result)
-	return result.Metrics[slices.IndexFunc(result.Metrics, func(m metric) bool { return m.Name == "TaskDuration" })].Value
 }
