@@ -31,15 +31,15 @@ const (
 )
 
 // addRecipients puts a room in the lists of the users whom a stored message or edit addresses: all members of a
-// group, the external user of a conversation, and otherwise those of addedByMention. The caller holds mu.
+// group or direct conversation, and otherwise those of addedByMention. The caller holds mu.
 func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 	s, name := p.server, r.Name()
 	if !s.mayAddUsers(stored) {
 		return
 	}
 	rec, members := room.HistoryRecord(stored, s.opts.Accounts), r.Facts().GroupMembers()
-	if members == nil {
-		members = s.externalPartners(name)
+	if isConversation(name) {
+		members = comms.RoomPeople(name)
 	}
 	s.wg.Go(func() {
 		users, isMention := members, members == nil || rec.Fields.ChangesMessages()
@@ -60,9 +60,11 @@ func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
 	})
 }
 
+func isConversation(name string) bool { return len(comms.RoomPeople(name)) == 2 }
+
 // mayAddUsers is a quick test for the records that addRecipients must examine.
 func (s *Server) mayAddUsers(rec *roomlog.Record) bool {
-	if rec.IsMessage() && (group.HasName(rec.Room) || s.externalPartners(rec.Room) != nil) {
+	if rec.IsMessage() && (group.HasName(rec.Room) || isConversation(rec.Room)) {
 		return true
 	}
 	mayMention := rec.IsMessage() && (strings.Contains(rec.Content, "@") || strings.Contains(rec.Content, "＠"))
@@ -138,7 +140,7 @@ func (s *Server) openPartitionsWithAdditions() {
 // after an error in one room.
 func (s *Server) findLastAdditions(id int, epoch uint64, found func(*roomlog.Record) error) (lastErr error) {
 	for listed, err := range roomlog.EachRoom(s.ctx, s.opts.Log, id, "") {
-		if err == nil && (s.addsMentionedUsers(listed.Name) || s.externalPartners(listed.Name) != nil) {
+		if err == nil && (s.addsMentionedUsers(listed.Name) || isConversation(listed.Name)) {
 			err = s.findLastAdditionsIn(id, listed.Name, epoch, found)
 		}
 		if errors.Is(err, errPartitionEnded) || s.ctx.Err() != nil {

@@ -77,6 +77,20 @@ func TestMentionAddsAUserWhoIsPresentWithoutTheRoomInHerList(t *testing.T) {
 	rig.expectEntry(fmt.Sprint("1:", seq-1))
 }
 
+// TestDirectMessageInvitesWithoutTheSendersHelp covers a sender that quits as soon as its message is stored.
+func TestDirectMessageInvitesWithoutTheSendersHelp(t *testing.T) {
+	t.Parallel()
+	rig, lost, deliver := newAdditionRig(t)
+	ada := loginAccount(t, rig.addr, "ada")
+	ada.join("ada+cy", nil)
+	ada.send(comms.SendMessage{Room: "ada+cy", ID: "first", Content: "hello"})
+	deliver(awaitPush(t, lost))
+	facts, err := stored.Facts(t.Context(), rig.server.opts.Log, comms.PersonalRoom("cy"))
+	if got := facts.Set[comms.FactInvited+"ada+cy"]; err != nil || got != "ada" {
+		t.Errorf("got the inviter %q and %v, want ada", got, err)
+	}
+}
+
 func TestNewOwnerRepeatsAdditionsByMessagesAndEdits(t *testing.T) {
 	t.Parallel()
 	rig, lost, _ := newAdditionRig(t)

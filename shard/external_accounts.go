@@ -101,16 +101,6 @@ func (s *session) checkConversationStarted(user, name string) error {
 	return accounts.ErrNotStarted
 }
 
-// externalPartners returns the external users of a direct conversation, and nothing for any other room.
-func (s *Server) externalPartners(name string) (users []string) {
-	for _, user := range comms.RoomPeople(name) {
-		if !comms.IsPersonal(name) && s.opts.Accounts.IsExternal(user) {
-			users = append(users, user)
-		}
-	}
-	return users
-}
-
 // evictExternals removes the users who have become external from a public room. The caller holds the partition's mu.
 func (r *openRoom) evictExternals() {
 	if comms.IsPrivate(r.Name()) {

@@ -46,7 +46,9 @@ func newPushRig(t *testing.T, changes ...func(*Options)) *pushRig {
 	opts := optionsOn(t, memlog.NewStore().Open())
 	rig.addr, opts.Push, opts.PushDelay = opts.Listener.Addr().String(), push.NewPoster(hosts), time.Hour
 	opts.SendPush = func(ctx context.Context, call comms.Call) error {
-		defer func() { rig.calls <- call }()
+		if !call.Add {
+			defer func() { rig.calls <- call }()
+		}
 		return pool.RequestPush(ctx, func() string { return rig.addr }, call)
 	}
 	for _, change := range changes {
