@@ -67,6 +67,7 @@ func TestCheckConfig(t *testing.T) {
 		"ssh":                          "no cluster secret",
 		"ssh --secret-file " + secret + " --host-key " + missing: missing,
 		"up --tls-cert " + secret + " --tls-key " + secret:       "--tls-cert",
+		"router --tls-cert " + secret + " --tls-key " + secret:   "not in PEM format", // as the server would report
 	} {
 		out, err := outputOf(t, line+" --check-config")
 		if problem == "" && (err != nil || out != "the configuration is valid\n") || problem != "" && (err == nil || !strings.Contains(err.Error(), problem)) {

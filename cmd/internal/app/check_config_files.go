@@ -1,7 +1,6 @@
 package app
 
 import (
-	"crypto/tls"
 	"fmt"
 	"os"
 
@@ -15,8 +14,8 @@ func (c Config) CheckFiles() error {
 		return err
 	}
 	if c.TLS.Cert != "" {
-		if _, err := tls.LoadX509KeyPair(c.TLS.Cert, c.TLS.Key); err != nil {
-			return fmt.Errorf("cannot load --tls-cert %s with --tls-key %s: %w", c.TLS.Cert, c.TLS.Key, err)
+		if _, err := tlsconn.ReadPair(c.TLS.Cert, c.TLS.Key); err != nil {
+			return fmt.Errorf("cannot load --tls-cert with --tls-key: %w", err)
 		}
 	}
 	if c.TLS.CA != "" {

@@ -7,25 +7,6 @@ import (
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
-// pageWithRooms returns the page of a new user, who is in a number of new rooms.
-func pageWithRooms(t testing.TB, rooms int) *tab {
-	dir := t.TempDir()
-	startShard(t, dir, "s1", "--rate-limit", "off")
-	router := startRouter(t, dir).addr("client")
-	p := startChromium(t).signUp(startWeb(t, dir, router).addr("url"), "ada")
-	bob := connectWithKey(t, "bob", newKey(t), router)
-	drainEvents(bob)
-	for i := range rooms {
-		name := fmt.Sprintf("project-%03d", i)
-		if err := bob.Create(t.Context(), name, ""); err != nil {
-			t.Fatal(err)
-		}
-		p.say("/join " + name)
-		p.see("#start", "beginning of #"+name)
-	}
-	return p
-}
-
 func TestLongWebDirectoryPagesAndLastRoomIsKept(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
