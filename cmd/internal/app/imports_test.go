@@ -12,7 +12,7 @@ import (
 // sharedHelpers lists the small packages that any package may import.
 var sharedHelpers = []string{
 	"resources/atomicfile", "resources/checksum", "resources/contain", "resources/ctxtime", "resources/natural",
-	"resources/quorum", "resources/textfile", "resources/zones",
+	"resources/emojiname", "resources/quorum", "resources/textfile", "resources/zones",
 }
 
 // TestImportsFollowArchitecture enforces the architecture: dependencies point one way, and each third-party library is

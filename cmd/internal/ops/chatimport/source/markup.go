@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"positivity-exchange/resources/emojiname"
 	"positivity-exchange/router/payload"
 )
 
@@ -71,6 +72,9 @@ func withFlattened(text string, objects [][]byte, convert func(string) string) (
 
 // emojiNamed returns the emoji with a name such as "+1::skin-tone-2". For a custom emoji, it returns ":name:".
 func emojiNamed(name string) string {
-	name, _, _ = strings.Cut(name, "::")
+	if emoji := emojiname.Emoji(name); emoji != "" {
+		return emoji
+	}
+	name, _, _ = strings.Cut(name, "::") // px's own names may include emoji that are newer than the list.
 	return payload.ExpandEmoji(":" + name + ":")
 }
