@@ -19,14 +19,14 @@ func (i *Import) accessWarnings() (warnings []string) {
 	for _, id := range slices.Sorted(maps.Keys(i.choices.users)) {
 		u := i.choices.users[id]
 		if u.guest && u.entry.Key == "" && i.isFullMember(u.name) {
-			warn("user:%s is a guest in the export, but %s is a full member; to change that, run px user demote %[2]s", id, u.name)
+			warn("user:%s is a guest in the export, but %s is a full member; to change that, run px user demote %[2]s", u.line.ID, u.name)
 		}
 		switch {
 		case u.guest && u.entry.Key != "" && u.blocked && u.line.Action.Verb == plan.Import:
 			warn("the guest %s is blocked, because external accounts require a private server", u.name)
 		case i.cluster.users[u.origin] == "" || u.blocked || u.deleted:
 		case i.export.Users[id].IsDeactivated():
-			warn("user:%s is deactivated in the export, but can log in as %s; to prevent that, run px user block %[2]s", id, u.name)
+			warn("user:%s is deactivated in the export, but can log in as %s; to prevent that, run px user block %[2]s", u.line.ID, u.name)
 		case u.line.Action.Verb == plan.Block:
 			warn("the action block does not apply to the existing account %s; to block it, run px user block %[1]s", u.name)
 		}

@@ -52,7 +52,7 @@ func (c *choices) chooseRooms(rows map[string]*channelRows) (rooms []*room) {
 		used[l.Name] = used[l.Name] || l.Kind == plan.Channel
 	}
 	for _, id := range ids {
-		for _, earlier := range c.cluster.rooms[originID(c.export.Format, plan.Channel, id)] {
+		for _, earlier := range c.cluster.rooms[c.origin(plan.Channel, id)] {
 			used[comms.RoomTitle(earlier.name, "")] = true
 		}
 	}
@@ -65,7 +65,7 @@ func (c *choices) chooseRooms(rows map[string]*channelRows) (rooms []*room) {
 	slices.SortStableFunc(ids, func(a, b string) int { return changes[a] - changes[b] })
 	byName := map[string]*room{}
 	for _, id := range ids {
-		r := &room{channel: c.export.Channels[id], earlier: c.cluster.rooms[originID(c.export.Format, plan.Channel, id)]}
+		r := &room{channel: c.export.Channels[id], earlier: c.cluster.rooms[c.origin(plan.Channel, id)]}
 		if rows[id] != nil {
 			r.rows, r.entries = []*channelRows{rows[id]}, rows[id].entries
 		} else if r.channel.Access == source.Direct {
@@ -246,7 +246,7 @@ func (c *choices) privateName(r *room, title, salt string) string {
 			return earlier.name
 		}
 	}
-	sum := sha256.Sum256([]byte(salt + "\n" + c.export.Format + "\n" + r.channel.ID))
+	sum := sha256.Sum256([]byte(salt + "\n" + c.export.Format + "\n" + c.firstIDs.of(plan.Channel, r.channel.ID)))
 	return title + "~" + strings.ToLower(base32.StdEncoding.EncodeToString(sum[:])[:suffixLength])
 }
 

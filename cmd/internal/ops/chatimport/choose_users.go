@@ -22,6 +22,7 @@ type choices struct {
 	cluster *cluster
 	plan    *plan.Plan
 
+	firstIDs    firstIDs          // nil if the source's IDs never change
 	users       map[string]*user  // by source ID
 	newUsers    []*user           // those that no earlier import has stored
 	publicRooms map[string]string // room names by source ID
@@ -36,6 +37,7 @@ type choices struct {
 // user is the account that a user of the source becomes.
 type user struct {
 	name    string
+	from    *source.User
 	origin  string
 	line    *plan.Line
 	entry   comms.Fact // the new account; zero if it exists, or is another user's
@@ -57,6 +59,7 @@ func newChoices(export *source.Export, c *cluster, p *plan.Plan) *choices {
 
 // line returns the plan's line for a user or channel, without its note. It adds a line if necessary.
 func (c *choices) line(kind, id string) (l *plan.Line, isNew bool) {
+	id = c.firstIDs.of(kind, id)
 	if l = c.plan.Find(kind, id); l == nil {
 		l, isNew = c.plan.Add(kind, id), true
 		c.added++
@@ -64,6 +67,11 @@ func (c *choices) line(kind, id string) (l *plan.Line, isNew bool) {
 	l.Note = ""
 	c.lines = append(c.lines, l)
 	return l, isNew
+}
+
+// origin returns the ID of the origin of a user or channel.
+func (c *choices) origin(kind, id string) string {
+	return originID(c.export.Format, kind, c.firstIDs.of(kind, id))
 }
 
 // ask marks a line as undecided. The note explains the choices.
@@ -124,7 +132,7 @@ func (c *choices) chooseUsers(isPrivate bool) error {
 		used[accounts.Fold(l.Name)] = used[accounts.Fold(l.Name)] || l.Kind == plan.User
 	}
 	for _, from := range all {
-		used[accounts.Fold(c.cluster.users[originID(c.export.Format, plan.User, from.ID)])] = true
+		used[accounts.Fold(c.cluster.users[c.origin(plan.User, from.ID)])] = true
 	}
 	for _, from := range all {
 		if err := c.chooseUser(from, used); err != nil {
@@ -165,7 +173,7 @@ func (c *choices) chooseUser(from *source.User, used map[string]bool) error {
 	if from.RealName != "" && from.Name != "" && from.RealName != from.Name {
 		l.SourceName += " (" + from.RealName + ")"
 	}
-	u := &user{origin: originID(c.export.Format, plan.User, from.ID), line: l, guest: from.IsGuest}
+	u := &user{from: from, origin: c.origin(plan.User, from.ID), line: l, guest: from.IsGuest}
 	c.users[from.ID] = u
 	imported := c.cluster.users[u.origin]
 	if isNew {

@@ -158,7 +158,7 @@ func (c *converter) scan(ctx context.Context, room importedRoom) error {
 		if isTarget {
 			m.seq = r.Seq
 		}
-		if err := c.sorter.rememberStored(id, m); err != nil {
+		if err := c.sorter.rememberStored(renameProofID(id, r.User), m); err != nil {
 			return err
 		}
 	}

@@ -10,5 +10,6 @@
 //
 // The import keeps no state of its own. Message IDs derive from the source's IDs, and the accounts room records which
 // account and rooms each user and channel became (origins.go). Each append holds whole messages. Resuming after a crash
-// and adding a later export are therefore the same operation: store what is missing.
+// and adding a later export are therefore the same operation: store what is missing. renames.go recognizes the
+// Mattermost users and channels whose names have changed since.
 package chatimport

@@ -54,7 +54,7 @@ func (l *memoryLog) Append(ctx context.Context, partition int, epoch uint64, rec
 // job is one run of px import --from.
 type job struct {
 	format, path string
-	plan         string // lines of the form "ID,NAME,ACTION"
+	plan         string // lines of the form "ID,NAME,ACTION[,EMAIL]"
 	opts         Options
 }
 
@@ -73,7 +73,7 @@ func (j job) run(t testing.TB, log roomlog.Log) (*Summary, error) {
 		t.Fatal(err)
 	}
 	defer i.Close()
-	p, err := plan.Parse([]byte("source ID,px name,action\n" + j.plan))
+	p, err := plan.Parse([]byte("source ID,px name,action,email\n" + j.plan))
 	if err != nil {
 		t.Fatal(err)
 	}

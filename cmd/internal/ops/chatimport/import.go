@@ -67,6 +67,11 @@ func (i *Import) Check(ctx context.Context, log roomlog.Log, p *plan.Plan) (_ *S
 		return nil, err
 	}
 	i.choices = newChoices(i.export, i.cluster, p)
+	if i.export.Format == source.Mattermost {
+		if i.choices.firstIDs, err = i.findFirstIDs(ctx, p); err != nil {
+			return nil, err
+		}
+	}
 	i.makesPrivate = i.choices.chooseAccess()
 	if err := i.choices.chooseUsers(i.makesPrivate || i.cluster.accounts.Private()); err != nil {
 		return nil, err

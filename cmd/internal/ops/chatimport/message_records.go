@@ -37,13 +37,13 @@ type piece struct {
 func (c *converter) convertMessage(ctx context.Context, m *source.Message) error {
 	counts, s := &c.room.counts, &c.room.stored
 	id, author := recordID(c.prefix, m.ID), c.choices.users[m.Author]
-	present, found, err := c.sorter.findStored(id)
+	present, found, err := c.sorter.findStored(renameProofID(id, author.name))
 	if err != nil {
 		return err
 	}
 	if found {
 		counts.Present++
-		return c.adoptThread(m, present)
+		return c.rememberMessage(m, id, present)
 	}
 	text := cleanText(c.choices.withNames(m.Text))
 	reason := ""
@@ -74,17 +74,14 @@ func (c *converter) convertMessage(ctx context.Context, m *source.Message) error
 	if err != nil {
 		return err
 	}
-	stored := storedMessage{author: author.name, seq: seq}
-	if err := c.sorter.rememberStored(id, stored); err != nil {
-		return err
-	}
-	return c.adoptThread(m, stored)
+	return c.rememberMessage(m, id, storedMessage{author: author.name, seq: seq})
 }
 
-// adoptThread makes a message the root of its titled thread, unless the thread has one.
-func (c *converter) adoptThread(m *source.Message, stored storedMessage) error {
-	if m.Title == "" {
-		return nil
+// rememberMessage lets replies find a message. It also makes the message the root of its titled thread, unless the
+// thread has one.
+func (c *converter) rememberMessage(m *source.Message, id string, stored storedMessage) error {
+	if err := c.sorter.rememberStored(id, stored); err != nil || m.Title == "" {
+		return err
 	}
 	return c.sorter.rememberStored(recordID(c.prefix, m.Parent), stored)
 }

@@ -167,7 +167,7 @@ func (i *Import) writeAccounts(ctx context.Context, out *transfer.Appender) erro
 			continue
 		}
 		fields := comms.Fields("").With(fieldRoom, r.name).With(fieldHeadBefore, strconv.FormatUint(r.stored.checkedHead, 10))
-		if err := add(originID(i.export.Format, plan.Channel, r.channel.ID), "", comms.JoinContent("", fields)); err != nil {
+		if err := add(i.choices.origin(plan.Channel, r.channel.ID), "", comms.JoinContent("", fields)); err != nil {
 			return err
 		}
 	}

@@ -17,10 +17,11 @@ import (
 type sorter struct {
 	conn     *direct.Conn
 	channels map[string]*channelRows // by source ID; only channels with messages
+	ids      []string                // the source IDs of those channels, by channelRows.number
 	added    uint64
 	progress func(added uint64)
 
-	insert, count, remember, find, keepTargets, findTarget *direct.Stmt
+	insert, count, remember, find, keepTargets, findTarget, findAt *direct.Stmt
 }
 
 // channelRows describes a channel's messages in the sorter.
@@ -51,6 +52,7 @@ func newSorter(progress func(added uint64)) (*sorter, error) {
 		&s.find:        `SELECT author, seq FROM stored WHERE id = ?1`,
 		&s.keepTargets: `INSERT OR IGNORE INTO targets SELECT id, ?1, seq FROM stored WHERE seq != 0`,
 		&s.findTarget:  `SELECT room, seq FROM targets WHERE id = ?1`,
+		&s.findAt:      `SELECT channel, author, text, details ->> 'Edited' FROM messages WHERE rank IN (?1, ?1 + 1)`,
 	} {
 		if err == nil {
 			*stmt, err = conn.Prepare(query)
@@ -70,7 +72,7 @@ func sorterError(err error) error {
 }
 
 func (s *sorter) close() (err error) {
-	for _, stmt := range []*direct.Stmt{s.insert, s.count, s.remember, s.find, s.keepTargets, s.findTarget} {
+	for _, stmt := range []*direct.Stmt{s.insert, s.count, s.remember, s.find, s.keepTargets, s.findTarget, s.findAt} {
 		if stmt != nil {
 			err = errors.Join(err, stmt.Close())
 		}
@@ -110,7 +112,7 @@ func (s *sorter) Add(m *source.Message) error {
 	rows := s.channels[m.Channel]
 	if rows == nil {
 		rows = &channelRows{number: int64(len(s.channels)), oldest: m.Time}
-		s.channels[m.Channel] = rows
+		s.channels[m.Channel], s.ids = rows, append(s.ids, m.Channel)
 	}
 	rows.entries++
 	if m.Time.Before(rows.oldest) {
@@ -181,6 +183,26 @@ func (s *sorter) each(channels []*channelRows, visit func(m *source.Message, isR
 		if err := visit(&m, isRepeat); err != nil {
 			return err
 		}
+	}
+}
+
+// indexTimes must be called before eachAt.
+func (s *sorter) indexTimes() error {
+	return sorterError(s.conn.Exec(`CREATE INDEX IF NOT EXISTS by_time_only ON messages(rank)`))
+}
+
+// eachAt visits the messages of all channels that have a time in Unix milliseconds.
+func (s *sorter) eachAt(at int64, visit func(channel, author, text string, isEdited bool)) error {
+	rows := s.findAt
+	if err := bind(rows, nil, 2*time.UnixMilli(at).UnixMicro()); err != nil {
+		return sorterError(err)
+	}
+	defer rows.Reset()
+	for {
+		if more, err := rows.Step(); !more {
+			return sorterError(err)
+		}
+		visit(s.ids[rows.Int(0)], strings.Clone(rows.Text(1)), rows.Text(2), rows.Int(3) != 0)
 	}
 }
 

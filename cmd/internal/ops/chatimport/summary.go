@@ -123,7 +123,7 @@ func (i *Import) summary() *Summary {
 			continue
 		}
 		s.Accounts++
-		s.noteRename("user", i.export.Users[u.line.ID].Name, u.name)
+		s.noteRename("user", u.from.Name, u.name)
 		if accounts.RequiresVersion7(u.entry) {
 			s.External = append(s.External, u.name)
 		}

@@ -206,11 +206,16 @@ func (r *mattermostReader) channelOf(post *mattermostPost) *Channel {
 	}
 	slices.Sort(members)
 	members = slices.Compact(members)
-	id := "+" + strings.Join(members, "+")
+	id := MattermostConversationID(members)
 	if r.Channels[id] == nil {
 		r.Channels[id] = &Channel{ID: id, Access: Direct, Members: members}
 	}
 	return r.Channels[id]
+}
+
+// MattermostConversationID returns the ID of the direct conversation of the users with the given IDs.
+func MattermostConversationID(members []string) string {
+	return "+" + strings.Join(slices.Sorted(slices.Values(members)), "+")
 }
 
 // addThread adds a post and the replies that are nested in it.
