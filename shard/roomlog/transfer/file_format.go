@@ -131,6 +131,9 @@ func (l *lineReader) read() ([]byte, error) {
 			return nil, errEndsEarly
 		case noText != nil && l.n == 1:
 			return nil, errors.New("not a px export: the file does not begin with text; pass the JSON Lines file that px export wrote")
+		case errors.Is(err, bufio.ErrBufferFull):
+			return nil, fmt.Errorf("line %d exceeds the limit of %d MB, so the file is damaged or is not a px export; "+
+				"the export of another chat requires --from", l.n, maxLine>>20)
 		case noText != nil: // the error already has the line number
 			return nil, err
 		}

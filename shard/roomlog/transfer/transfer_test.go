@@ -468,6 +468,8 @@ func TestImportRejectsInvalidInputOrTarget(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"empty":                 {"", "is truncated"},
 		"something else":        {"[]\n", "not a valid export line"},
+		"a long first line":     {strings.Repeat("x", maxLine), "line 1 exceeds the limit of 1 MB"},
+		"a long later line":     {replace(`"user":"ada"`, strings.Repeat("x", maxLine)), "line 3 exceeds the limit of 1 MB"},
 		"one word":              {"hello", "not a valid export line"},
 		"a database":            {"SQLite format 3\x00\x10\x00\xff\xff\n", "does not begin with text"},
 		"compressed":            {"\x1f\x8b\x08", "is compressed with gzip"},
