@@ -18,6 +18,7 @@ func TestFaultKind(t *testing.T) {
 		{"other", "the disk of machine m3f9a01 is nearly full, so uploads are rejected, and px on that machine stops if the disk fills up"},
 		{"damaged", "partition 17 has unreadable records: stored data is damaged: room go lacks record 5"},
 		{"names", "partition 233 has unreadable records: stored data is damaged: room @people lacks record 5"},
+		{"store-full", "NATS has reached its storage limit (max_file_store), so these streams store nothing: px-roll"},
 		{"store-full", "messages to the rooms of partition 3 cannot be stored: JetStream is full, give it more (max_file_store, or the account's limit)"},
 		{"store-sqlite", "SQLite does not work in /d: disk I/O error\nlocked"},
 		{"store-away", "px cannot connect to any NATS server"},

@@ -23,6 +23,13 @@ const minFreeBytes = 32 << 10
 // healthyMaxAge is the longest time for which Inspect relies on its last queries.
 const healthyMaxAge = 15 * time.Second
 
+// fullServerDelay is how long the streams may seem healthy after a server has become full.
+const fullServerDelay = 30 * time.Second
+
+// fullServerHint begins the remedy for an external server that does not respond. px may have missed its rejection.
+const fullServerHint = `if a NATS server logs "resource limits exceeded", it is full: raise its max_file_store, and ` +
+	"restart it. Otherwise "
+
 // Inspect queries the leader of each stream for its state.
 func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	ctx, done, err := l.calls.begin(ctx, checkTimeout)
@@ -93,7 +100,18 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	if len(silent)+len(full)+h.MissingReplicas == 0 {
 		l.healthyAt.Store(&began)
 	}
-	if len(silent) > 0 { // The outage comes first, because the faults of its servers only warn of one.
+	// A full server gives up its streams and stops voting, so only its last rejection tells it from a stopped one.
+	fullAt, isDegraded := l.fullAt.Load(), len(silent)+len(away) > 0
+	if fullAt != nil && !isDegraded && began.Sub(*fullAt) > fullServerDelay {
+		l.fullAt.CompareAndSwap(fullAt, nil)
+	}
+	if fullAt != nil && len(silent) > 0 {
+		h.Faults = append(h.Faults, comms.Fault{
+			What: "NATS has reached its storage limit (max_file_store), so these streams store nothing: " +
+				strings.Join(silent, ", "),
+			Remedy: "raise max_file_store on the NATS servers, and restart them; px then recovers automatically",
+		})
+	} else if len(silent) > 0 { // The outage comes first, because the faults of its servers only warn of one.
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("too few replicas respond, so these streams store nothing: %s", strings.Join(silent, ", ")),
 			Remedy: l.noMajorityRemedy(disks),
@@ -158,7 +176,7 @@ func (i *streamInfo) missingReplicas(running disks) (absent []string, unassigned
 // same from here, so the advice for a machine begins with the network.
 func (l *Log) lostServerRemedy(server string, hasMajority bool) string {
 	if l.embedded == nil {
-		return fmt.Sprintf("restart the NATS server; if it is permanently lost, add a replacement, "+
+		return fmt.Sprintf(fullServerHint+"restart the NATS server; if it is permanently lost, add a replacement, "+
 			"then remove the old one (nats server cluster peer-remove %s)", server)
 	}
 	remedy := "check the network to machine " + server + ", and start px there if it has stopped"
@@ -183,5 +201,6 @@ func (l *Log) noMajorityRemedy(running disks) string {
 		return "check the network first: this machine may only be cut off from the others. " +
 			"Run px status on them, and start px where it has stopped; " + RestoreFromSurvivor
 	}
-	return "start the stopped NATS servers and check the network between them: a majority must be running"
+	return fullServerHint +
+		"start the stopped NATS servers and check the network between them: a majority must be running"
 }

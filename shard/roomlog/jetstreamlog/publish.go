@@ -131,6 +131,9 @@ func (l *Log) publish(ctx context.Context, w write) (uint64, error) {
 				}
 			case codeIncomplete, codeTooManyOpen, codeUnavailable:
 			default:
+				if a.Error.ErrorCode == codeServerFull && l.embedded == nil {
+					l.fullAt.Store(new(time.Now()))
+				}
 				if remedy := adviceIfFull(a.Error); remedy != "" && !unanswered && l.nothingStored(ctx, a, msgs) {
 					if l.embedded != nil { // Only older releases set that limit. Alert rules match "max_file_store".
 						remedy = "a machine has reached its storage limit (max_file_store); free disk space there, then restart px on that machine"

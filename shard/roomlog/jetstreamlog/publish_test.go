@@ -237,6 +237,25 @@ func TestFullServerRejectsWritesImmediately(t *testing.T) {
 	}
 }
 
+// Full servers of a cluster leave their streams without a leader. A deleted stream stands in for such a stream.
+func TestSilentStreamIsBlamedOnAFullServerAfterItsRejection(t *testing.T) {
+	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{MaxStore: 64 << 10}).URL()), t.Context()
+	_, err := l.nc.RequestWithContext(ctx, l.apiPrefix+"STREAM.DELETE."+registryStream(l.cluster), nil)
+	mustSucceed(t, err)
+	faults := l.Inspect(ctx).Faults
+	if len(faults) != 1 || !strings.HasPrefix(faults[0].What, "too few") || !strings.Contains(faults[0].Remedy, "max_file_store") {
+		t.Errorf("before the rejection: got %v, want a remedy for both causes", faults)
+	}
+	for seq := uint64(1); err == nil; seq++ {
+		r := record("go", seq)
+		r.Content = strings.Repeat("x", 8<<10)
+		err = l.Append(ctx, 0, 1, []roomlog.Record{r})
+	}
+	if faults = l.Inspect(ctx).Faults; len(faults) != 1 || !strings.Contains(faults[0].What, "max_file_store") {
+		t.Errorf("after %q: got %v, want the limit", err, faults)
+	}
+}
+
 // whileSuspended calls f while the server is suspended for longer than attemptTimeout.
 func whileSuspended(t *testing.T, s *natstest.Server, f func()) {
 	t.Helper()
