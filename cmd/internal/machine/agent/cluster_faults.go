@@ -19,6 +19,10 @@ import (
 // other need a few seconds to meet again.
 const gossipGrace = 15 * time.Second
 
+// gossipCalm is how long gossip must have a machine's nodes before it counts as working. A machine that receives no
+// gossip keeps joining through its own connections, and is declared dead again within seconds.
+const gossipCalm = 30 * time.Second
+
 // reportFaults shows in the router's status what only the reports of other machines reveal, until ctx ends.
 func (a *Agent) reportFaults(ctx context.Context, router *app.Router) {
 	unheard := unheardMachines{}
@@ -35,8 +39,8 @@ func (a *Agent) reportFaults(ctx context.Context, router *app.Router) {
 	}
 }
 
-// unheardMachines records since when gossip lacks a running node of each machine.
-type unheardMachines map[string]time.Time
+// unheardMachines records when gossip first and last lacked a running node of each machine.
+type unheardMachines map[string]struct{ first, last time.Time }
 
 // faults compares the nodes that machines report as running with the nodes that gossip has found.
 func (u unheardMachines) faults(running map[machine.Member][]string, found []membership.Member, now time.Time) (faults []comms.Fault) {
@@ -46,11 +50,15 @@ func (u unheardMachines) faults(running map[machine.Member][]string, found []mem
 	before := maps.Clone(u)
 	clear(u)
 	for m, nodes := range running {
-		if !slices.ContainsFunc(nodes, isMissing) {
+		unheard := before[m.Name]
+		if slices.ContainsFunc(nodes, isMissing) {
+			unheard.first, unheard.last = cmp.Or(unheard.first, now), now
+		}
+		if len(nodes) == 0 || now.Sub(unheard.last) >= gossipCalm {
 			continue
 		}
-		u[m.Name] = cmp.Or(before[m.Name], now)
-		if now.Sub(u[m.Name]) >= gossipGrace {
+		u[m.Name] = unheard
+		if unheard.last.Sub(unheard.first) >= gossipGrace {
 			faults = append(faults, comms.Fault{
 				What: "gossip does not reach machine " + m.Name + ", although px is running there",
 				Remedy: fmt.Sprintf("in the firewalls of all machines, allow TCP and UDP to the gossip ports, which are %d and %d on %s",
