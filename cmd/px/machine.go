@@ -63,7 +63,8 @@ func machineCommand() *cli.Command {
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...), Action: withoutArgs(confirmMove),
 		}, {
 			Name: "remove", Usage: "move a machine's rooms and replicas to the other machines, then remove it", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
-			Description: "The px process on the removed machine exits, and that machine's data directory cannot be used again. The removal continues even if you interrupt this command.\n\n" +
+			Description: "The px process on the removed machine exits, and that machine's data directory cannot be used again. The removal continues even if you interrupt this command. " +
+				"If px shard or px router also runs on that machine, stop it first.\n\n" +
 				"Once three machines store replicas, px rejects a removal that would leave fewer machines than replicas. In that case, replace the machine instead: " +
 				"stop px on the old machine, and run px setup --join TOKEN --replaces NAME on a new machine; without the package, run px up with these flags.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...),
@@ -267,7 +268,8 @@ func removeMachine(c *cli.Context, machines *admin.Machines) error {
 		return err
 	}
 	_, err := fmt.Fprintf(c.App.Writer, "removed machine %s; its data directory still has the cluster secret, and may have messages: "+
-		"delete that directory once all streams have current replicas, unless the machine had diverged\n", name)
+		"delete that directory once all streams have current replicas and no px process uses it, "+
+		"unless the machine had diverged\n", name)
 	return err
 }
 

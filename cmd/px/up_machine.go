@@ -281,6 +281,9 @@ func joinLocalMachine(c *cli.Context, cfg app.Config) (app.Config, error) {
 	if err := state.Move.Err(); err != nil {
 		return cfg, markIfPermanent(err)
 	}
+	if state.Self().Stage == machine.Leaving {
+		return cfg, errors.New("this machine is leaving the cluster: start this node on another machine")
+	}
 	if state.Roster.Founding == machine.Provisional {
 		return cfg, errors.New("this machine's cluster is still being founded: start this node once px up is ready")
 	}

@@ -197,6 +197,10 @@ func TestLongMachineWithoutStoreHasHealthChecks(t *testing.T) {
 		t.Fatalf("a router beside the machine: %v: %s", err, router.log())
 	}
 	awaitLog(t, router, "cannot serve health checks")
+	await(t, "the rejection of a removal that would leave the router running", func() bool {
+		_, errs, _ := runCommand(first.command("machine", "remove", "--dry-run", m.name()))
+		return strings.Contains(errs, "may use its data directory: router-")
+	})
 	second.process.kill()
 	second.process = second.up("--http", machine.Addr(second.addr).At(machine.PortShard))
 	awaitLog(t, second.process, "cannot serve health checks")

@@ -3,10 +3,14 @@ package agent
 import (
 	"context"
 	"fmt"
+	"net"
+	"slices"
+	"strings"
 	"sync"
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms"
+	"positivity-exchange/membership"
 )
 
 // A shard hands over its rooms through its machine's store, which the other stores disconnect once the machine is removed.
@@ -44,6 +48,34 @@ func (a *Agent) leavingObstacle() string {
 		return ""
 	}
 	return "it is leaving the cluster, and stops once its replicas have moved; use another machine"
+}
+
+// checkNoAdditionalNodes returns an error if px shard or px router runs on a machine's host. The removal would not stop it.
+func (a *Agent) checkNoAdditionalNodes(ctx context.Context, m machine.Member) error {
+	n := a.nodes.Load()
+	if !n.areRunning() || n.router == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
+	defer cancel()
+	hosts, _ := net.DefaultResolver.LookupHost(ctx, m.Addr.Host()) // The name of a lost machine may no longer resolve.
+	ofMachines := a.activeNodes()
+	for _, other := range a.roster().Members { // The report of a machine that has just started lacks its nodes.
+		ofMachines = append(ofMachines, other.Name, other.Name+"-s1")
+		ofMachines = append(ofMachines, a.peers.last(other).nodes...)
+	}
+	var additional []string
+	for _, node := range n.router.Members() {
+		host, _, _ := net.SplitHostPort(node.Gossip)
+		if node.State == membership.StateActive && slices.Contains(hosts, host) && !slices.Contains(ofMachines, node.Name) {
+			additional = append(additional, node.Name)
+		}
+	}
+	if len(additional) > 0 {
+		return fmt.Errorf("additional nodes run on the host of machine %s, and may use its data directory: %s; "+
+			"stop them first, which hands over their rooms", m.Name, strings.Join(additional, ", "))
+	}
+	return nil
 }
 
 // removalFaults reports the removals that cannot end.
