@@ -111,6 +111,7 @@ type Report struct {
 
 	Integrity Integrity         `json:"integrity,omitzero"` // empty from releases that do not check their replicas
 	Failing   map[string]string `json:"failing,omitempty"`  // the errors of the background steps that keep failing, by step
+	Unheard   []string          `json:"unheard,omitempty"`  // the running machines that its gossip does not reach
 
 	// Dependable means that the machine's store is intact, can vote and has a fast disk, and that the machine will
 	// disconnect one that reports StateIsolated.

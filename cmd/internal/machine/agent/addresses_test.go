@@ -84,8 +84,8 @@ func TestRunningMachineThatGossipLacksIsAFault(t *testing.T) {
 		faults int
 	}{{nil, 0}, {both, 0}, {both, 0}, {nil, 0}, {routerOnly, 1}, {nil, 1}, {both, 1}, {both, 0}} {
 		now = now.Add(gossipGrace)
-		faults := unheard.faults(running, step.found, now)
-		if len(faults) != step.faults || len(faults) > 0 && !strings.Contains(faults[0].Remedy, "9091 and 9092") {
+		faults := unheard.update(running, step.found, now)
+		if len(faults) != step.faults || len(faults) > 0 && !strings.Contains(gossipFault(faults[0]).Remedy, "9091 and 9092") {
 			t.Errorf("step %d: got faults %v, want %d", i, faults, step.faults)
 		}
 	}
@@ -99,7 +99,7 @@ func TestMachineThatKeepsRejoiningGossipIsASteadyFault(t *testing.T) {
 		if second%8 == 0 {
 			found = nil
 		}
-		faults := unheard.faults(running, found, start.Add(time.Duration(second)*time.Second))
+		faults := unheard.update(running, found, start.Add(time.Duration(second)*time.Second))
 		if want := second >= 16; (len(faults) == 1) != want {
 			t.Errorf("after %d s: got the faults %v, want one: %t", second, faults, want)
 		}

@@ -73,6 +73,7 @@ type Agent struct {
 	nodes    atomic.Pointer[nodes]            // nil until the nodes have started for the first time
 	progress atomic.Pointer[string]           // state of the migration; may be nil
 	settings atomic.Pointer[machine.Settings] // as reported to other machines
+	unheard  atomic.Pointer[[]string]         // see machine.Report.Unheard; may be nil
 
 	replicas *replicaKeeper
 	steering *steering

@@ -25,15 +25,25 @@ const gossipCalm = 30 * time.Second
 
 // reportFaults shows in the router's status what only the reports of other machines reveal, until ctx ends.
 func (a *Agent) reportFaults(ctx context.Context, router *app.Router) {
+	defer a.unheard.Store(nil)
 	unheard := unheardMachines{}
 	for ctxtime.Tick(ctx, syncInterval) == nil {
-		running := map[machine.Member][]string{}
+		running, isUnheard := map[machine.Member][]string{}, false
 		for _, m := range a.roster().Current() {
 			if report, up := a.peers.get(m); up {
 				running[m] = report.nodes
+				isUnheard = isUnheard || slices.Contains(report.unheard, a.Self().Name)
 			}
 		}
-		gossip := unheard.faults(running, router.Members(), time.Now())
+		var names []string
+		var gossip []comms.Fault
+		for _, m := range unheard.update(running, router.Members(), time.Now()) {
+			names, gossip = append(names, m.Name), append(gossip, gossipFault(m))
+		}
+		a.unheard.Store(&names)
+		if isUnheard && len(gossip) == 0 { // A machine that receives no gossip still finds the others.
+			gossip = append(gossip, gossipFault(a.Self()))
+		}
 		router.SetFaults("removals", removalFaults(a.roster())...)
 		router.SetFaults("machines", slices.Concat(a.settingFaults(), gossip, a.oldPeerFaults(), a.rivalFaults(), a.clockFaults())...)
 	}
@@ -42,8 +52,9 @@ func (a *Agent) reportFaults(ctx context.Context, router *app.Router) {
 // unheardMachines records when gossip first and last lacked a running node of each machine.
 type unheardMachines map[string]struct{ first, last time.Time }
 
-// faults compares the nodes that machines report as running with the nodes that gossip has found.
-func (u unheardMachines) faults(running map[machine.Member][]string, found []membership.Member, now time.Time) (faults []comms.Fault) {
+// update compares the nodes that machines report as running with the nodes that gossip has found. It returns the
+// machines whose absence is a fault.
+func (u unheardMachines) update(running map[machine.Member][]string, found []membership.Member, now time.Time) (lasting []machine.Member) {
 	isMissing := func(node string) bool {
 		return !slices.ContainsFunc(found, func(m membership.Member) bool { return m.Name == node })
 	}
@@ -59,15 +70,19 @@ func (u unheardMachines) faults(running map[machine.Member][]string, found []mem
 		}
 		u[m.Name] = unheard
 		if unheard.last.Sub(unheard.first) >= gossipGrace {
-			faults = append(faults, comms.Fault{
-				What: "gossip does not reach machine " + m.Name + ", although px is running there",
-				Remedy: fmt.Sprintf("in the firewalls of all machines, allow TCP and UDP to the gossip ports, which are %d and %d on %s",
-					m.Addr.Port(machine.PortRouterGossip), m.Addr.Port(machine.PortShardGossip), m.Addr.Host()),
-			})
+			lasting = append(lasting, m)
 		}
 	}
-	slices.SortFunc(faults, func(a, b comms.Fault) int { return cmp.Compare(a.What, b.What) })
-	return faults
+	slices.SortFunc(lasting, func(a, b machine.Member) int { return cmp.Compare(a.Name, b.Name) })
+	return lasting
+}
+
+func gossipFault(m machine.Member) comms.Fault {
+	return comms.Fault{
+		What: "gossip does not reach machine " + m.Name + ", although px is running there",
+		Remedy: fmt.Sprintf("in the firewalls of all machines, allow TCP and UDP to the gossip ports, which are %d and %d on %s",
+			m.Addr.Port(machine.PortRouterGossip), m.Addr.Port(machine.PortShardGossip), m.Addr.Host()),
+	}
 }
 
 // activeNodes returns the names of this machine's nodes that serve clients.
