@@ -127,6 +127,10 @@ func (l *lineReader) read() ([]byte, error) {
 			return nil, errEndsEarly
 		}
 		l.n++
+		if errors.Is(err, bufio.ErrBufferFull) {
+			return nil, fmt.Errorf("line %d exceeds the limit of %d MB, so the file is damaged or is not a px export; "+
+				"the export of another chat requires --from", l.n, maxLine>>20)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", l.n, err)
 		}
