@@ -48,7 +48,8 @@ func Check(text []byte, number int) error {
 }
 
 func lineError(number int) error {
-	return fmt.Errorf("line %d is %w: save the file as UTF-8, or unpack it if it is compressed", number, ErrNotText)
+	return fmt.Errorf("line %d is %w, because of an invalid byte or NUL: "+
+		"save the file as UTF-8, or unpack it if it is compressed", number, ErrNotText)
 }
 
 // Read returns the text of a file, as Decode does.

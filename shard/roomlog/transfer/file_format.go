@@ -165,7 +165,7 @@ func parseLine(b []byte) (any, error) {
 	case bytes.HasPrefix(b, []byte(`{"px_export":`)):
 		into = &header{}
 	default:
-		return nil, errors.New("not a valid export line")
+		return nil, errors.New("not a valid export line; px reads an export only as px export wrote it, without reformatting")
 	}
 	return into, json.Unmarshal(b, into)
 }
