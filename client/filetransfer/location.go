@@ -7,6 +7,7 @@ import (
 	"iter"
 	"regexp"
 	"slices"
+	"sync"
 )
 
 // A phone records in each photo and video where it was taken. This file removes that before an upload, by the same rules
@@ -20,10 +21,15 @@ var (
 	placeChunk   = regexp.MustCompile(`^(tEXt|zTXt|iTXt)(XML:com\.adobe\.xmp|Raw profile|exif:GPS)`)
 
 	// xmpPlace matches a property after its prefix: an attribute with its value, or the start of an element.
-	xmpPlace = regexp.MustCompile(`:(GPS\w*|Gps\w*|Latitude|Longitude|Longtitude|Location\w*|Sublocation|City|State|Country\w*)` +
-		`(?:(\s*=\s*(?:"[^"]{0,500}"|'[^']{0,500}'))|[\s>])`)
+	// Like sonyPlace, it is compiled on first use, because its long repetitions would delay each start of px.
+	xmpPlace = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`:(GPS\w*|Gps\w*|Latitude|Longitude|Longtitude|Location\w*|Sublocation|City|State|Country\w*)` +
+			`(?:(\s*=\s*(?:"[^"]{0,500}"|'[^']{0,500}'))|[\s>])`)
+	})
 	xmpPrefix = regexp.MustCompile(`[\s<][\w-]{1,40}$`)
-	sonyPlace = regexp.MustCompile(`<Item name="(?:GPS)?(?:Latitude|Longitude|Altitude)"[^<>]{0,200}/>`)
+	sonyPlace = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`<Item name="(?:GPS)?(?:Latitude|Longitude|Altitude)"[^<>]{0,200}/>`)
+	})
 
 	// Videos have coordinates such as +48.8577+002.2950/. The two patterns meet at the first point.
 	coordinatesStart = regexp.MustCompile(`[+-]\d{1,6}$`)
@@ -119,7 +125,7 @@ func clearMetadata(b []byte) {
 		}
 	}
 	clearXMP(b)
-	for _, match := range sonyPlace.FindAll(b, -1) {
+	for _, match := range sonyPlace().FindAll(b, -1) {
 		blank(match)
 	}
 	// IPTC has the names of places. Its JPEG segment begins with a length that includes itself.
@@ -150,7 +156,7 @@ func blank(b []byte) { copy(b, bytes.Repeat([]byte(" "), len(b))) }
 
 // clearXMP blanks the properties of places, which are attributes or elements under any prefix.
 func clearXMP(b []byte) {
-	for _, match := range xmpPlace.FindAllSubmatchIndex(b, -1) {
+	for _, match := range xmpPlace().FindAllSubmatchIndex(b, -1) {
 		colon, nameEnd, end, isAttribute := match[0], match[3], match[1], match[4] >= 0
 		prefix := xmpPrefix.Find(b[max(0, colon-41):colon])
 		start := colon - len(prefix)
