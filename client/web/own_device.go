@@ -116,9 +116,14 @@ func (s *session) subscribe(a action) {
 
 // savePasskey adds the passkey that the browser has created to the account.
 func (s *session) savePasskey(a action) {
+	passkey, err := attestedPasskey(a.Data)
+	if err != nil {
+		s.chat.Fail("cannot save the passkey: %v", err)
+		return
+	}
 	name := "passkey" + strings.TrimPrefix(s.device.name, "web")
 	const success = "Your passkey is saved. Use it to sign in on a new device."
-	s.changeDevice(comms.ChangeName{Do: comms.AddPasskey, Value: a.Data, Device: name}, success)
+	s.changeDevice(comms.ChangeName{Do: comms.AddPasskey, Value: passkey, Device: name}, success)
 }
 
 // changeDevice changes the user's account on behalf of the browser, and shows the result.

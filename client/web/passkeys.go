@@ -1,8 +1,6 @@
 package web
 
 import (
-	"bytes"
-	"crypto"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/hmac"
@@ -13,31 +11,34 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"io"
+	"math/big"
 	"net/http"
 	"net/netip"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
+
+	"github.com/go-webauthn/webauthn/protocol"
+	"github.com/go-webauthn/webauthn/protocol/webauthncbor"
+	cose "github.com/go-webauthn/webauthn/protocol/webauthncose"
 
 	"positivity-exchange/comms"
 )
 
 // A passkey (WebAuthn) is no login of its own: it lets a gateway add a browser's cookie to an account. The challenge is
-// derived from that cookie and the time, so any gateway can verify it. px requests no attestation, and browsers export
-// a new passkey's public key in a standard format, so only assertions have to be parsed.
+// derived from that cookie and the time, so any gateway can verify it.
+//
+// An account stores only a passkey's ID and public key. That is why px uses package protocol directly: package webauthn
+// compares the backup flags with stored ones, and would reject every synced passkey.
 
 const (
 	challengeLifetime = 5 * time.Minute
 	// challengeSkew is how far the clock of the gateway that issued a challenge may be ahead.
 	challengeSkew     = time.Minute
 	maxAssertionBytes = 16 << 10
-
-	// Flags of the authenticator data, which follow the hash of the host name.
-	userPresent  = 1 << 0
-	userVerified = 1 << 2
 )
 
 // allowsPasskeys reports whether passkeys work for a page at origin. They are bound to a host name, and other ports of
@@ -104,13 +105,6 @@ func (h *Handler) servePasskeyChallenge(w http.ResponseWriter, r *http.Request) 
 	io.WriteString(w, base64.RawURLEncoding.EncodeToString(challengeFor(secret, time.Now()))) //nolint:errcheck // the browser has left
 }
 
-// assertion is a browser's response to a challenge. JSON has the byte strings in standard base64.
-type assertion struct {
-	ID                                       string // of the passkey, in base64url
-	User                                     string // the user handle
-	ClientData, AuthenticatorData, Signature []byte
-}
-
 var (
 	errUnknownPasskey = errors.New("this passkey does not belong to an account here. It may have been revoked")
 	errStaleChallenge = errors.New("the sign-in has expired, or cookies are blocked. Try again")
@@ -119,26 +113,28 @@ var (
 
 // servePasskey adds the browser to the account of the passkey that has signed its challenge.
 func (h *Handler) servePasskey(w http.ResponseWriter, r *http.Request) {
-	var a assertion
-	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxAssertionBytes)).Decode(&a)
-	origin, secret := r.Header.Get("Origin"), h.cookieOf(r)
-	if err != nil || comms.CheckUserName(a.User) != nil || !h.allowsPasskeys(origin) {
+	a, err := protocol.ParseCredentialRequestResponseBody(http.MaxBytesReader(w, r.Body, maxAssertionBytes))
+	if err != nil {
+		http.Error(w, "The passkey's response is invalid. Reload the page and try again.", http.StatusBadRequest)
+		return
+	}
+	user, origin, secret := string(a.Response.UserHandle), r.Header.Get("Origin"), h.cookieOf(r)
+	if comms.CheckUserName(user) != nil || !h.allowsPasskeys(origin) {
 		http.Error(w, errUnknownPasskey.Error()+".", http.StatusBadRequest)
 		return
 	}
-	issued, err := a.checkContext(origin, secret, time.Now())
+	issued, err := checkChallenge(a.Response, secret, time.Now())
 	if err != nil {
 		http.Error(w, err.Error()+".", http.StatusForbidden)
 		return
 	}
-	account, err := h.opts.Accounts.Account(r.Context(), a.User)
-	if err == nil && !a.isSignedBy(publicKeyOf(account, a.ID)) {
+	account, err := h.opts.Accounts.Account(r.Context(), user)
+	if err == nil && verifyAssertion(a, origin, publicKeyOf(account, a.ID)) != nil {
 		http.Error(w, errUnknownPasskey.Error()+".", http.StatusForbidden)
 		return
 	}
 	if err == nil {
-		browser := Browser{Key: keyOf(secret), Device: deviceName(r.UserAgent())}
-		err = h.opts.Accounts.UsePasskey(r.Context(), a.User, a.ID, issued, browser.Key, browser.Device)
+		err = h.opts.Accounts.UsePasskey(r.Context(), user, a.ID, issued, keyOf(secret), deviceName(r.UserAgent()))
 	}
 	switch refused, is := errors.AsType[*comms.Error](err); {
 	case is && !comms.Retryable(refused.Code):
@@ -151,57 +147,79 @@ func (h *Handler) servePasskey(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// checkContext returns when the assertion's challenge was issued. It fails unless a verified user has answered a
-// current challenge for the cookie secret, on a page at origin.
-func (a assertion) checkContext(origin, secret string, now time.Time) (issued time.Time, err error) {
-	var client struct {
-		Type, Challenge, Origin string
-		CrossOrigin             bool
-	}
-	page, err := url.Parse(origin)
-	if err != nil || json.Unmarshal(a.ClientData, &client) != nil {
-		return issued, errUnknownPasskey
-	}
-	host := sha256.Sum256([]byte(page.Hostname()))
-	flags, isForHost := bytes.CutPrefix(a.AuthenticatorData, host[:])
-	if client.Type != "webauthn.get" || client.Origin != origin || client.CrossOrigin || !isForHost || len(flags) == 0 {
-		return issued, errUnknownPasskey
-	}
-	if flags[0]&userPresent == 0 || flags[0]&userVerified == 0 {
+// checkChallenge returns when an assertion's challenge was issued. It fails unless a verified user has answered a
+// current challenge for the cookie secret.
+func checkChallenge(a protocol.ParsedAssertionResponse, secret string, now time.Time) (issued time.Time, err error) {
+	if !a.AuthenticatorData.Flags.UserVerified() {
 		return issued, errUnverifiedUser
 	}
-	challenge, err := base64.RawURLEncoding.DecodeString(client.Challenge)
+	challenge, err := base64.RawURLEncoding.DecodeString(a.CollectedClientData.Challenge)
 	if err != nil || len(challenge) < 8 || secret == "" {
 		return issued, errStaleChallenge
 	}
 	issued = time.UnixMilli(int64(binary.BigEndian.Uint64(challenge)))
-	if age := now.Sub(issued); age > challengeLifetime || age < -challengeSkew || !hmac.Equal(challenge, challengeFor(secret, issued)) {
+	age := now.Sub(issued)
+	if age > challengeLifetime || age < -challengeSkew || !hmac.Equal(challenge, challengeFor(secret, issued)) {
 		return issued, errStaleChallenge
 	}
 	return issued, nil
 }
 
-// isSignedBy reports whether the assertion has the signature of a key that publicKeyOf has returned.
-// static/passkeys.js requests only these algorithms.
-func (a assertion) isSignedBy(publicKey string) bool {
-	der, err := base64.RawURLEncoding.DecodeString(publicKey)
-	if err != nil {
-		return false
+// verifyAssertion checks that an assertion was signed on a page at origin, with a key that publicKeyOf has returned.
+// It accepts any challenge, so the caller must also call checkChallenge.
+func verifyAssertion(a *protocol.ParsedCredentialAssertionData, origin, publicKey string) error {
+	page, pageErr := url.Parse(origin)
+	key, keyErr := coseKey(publicKey)
+	if err := errors.Join(pageErr, keyErr); err != nil {
+		return err
 	}
-	key, err := x509.ParsePKIXPublicKey(der)
-	if err != nil {
-		return false
+	const allowFrames, requireVerification, requirePresence = false, true, true
+	return a.Verify(a.Response.CollectedClientData.Challenge, page.Hostname(), "", []string{origin}, nil, nil,
+		protocol.TopOriginExplicitVerificationMode, allowFrames, requireVerification, requirePresence,
+		key, protocol.SignaturePolicy{})
+}
+
+// coseKey converts a stored public key to a COSE key (RFC 9053), in which label 1 is the key type, 3 is the algorithm,
+// and the negative ones are the key's parameters. static/passkeys.js requests only these algorithms.
+func coseKey(publicKey string) ([]byte, error) {
+	der, decodeErr := base64.RawURLEncoding.DecodeString(publicKey)
+	key, parseErr := x509.ParsePKIXPublicKey(der)
+	if err := errors.Join(decodeErr, parseErr); err != nil {
+		return nil, err
 	}
-	clientHash := sha256.Sum256(a.ClientData)
-	signed := slices.Concat(a.AuthenticatorData, clientHash[:])
-	digest := sha256.Sum256(signed)
 	switch key := key.(type) {
 	case *ecdsa.PublicKey:
-		return ecdsa.VerifyASN1(key, digest[:], a.Signature)
+		point, err := key.Bytes() // 0x04, followed by both coordinates
+		if err != nil {
+			return nil, err
+		}
+		x, y := point[1:1+len(point)/2], point[1+len(point)/2:]
+		return webauthncbor.Marshal(map[int]any{1: cose.EllipticKey, 3: cose.AlgES256, -1: cose.P256, -2: x, -3: y})
 	case ed25519.PublicKey:
-		return ed25519.Verify(key, signed, a.Signature)
+		return webauthncbor.Marshal(map[int]any{1: cose.OctetKey, 3: cose.AlgEdDSA, -1: cose.Ed25519, -2: []byte(key)})
 	case *rsa.PublicKey:
-		return rsa.VerifyPKCS1v15(key, crypto.SHA256, digest[:], a.Signature) == nil
+		exponent := big.NewInt(int64(key.E)).Bytes()
+		return webauthncbor.Marshal(map[int]any{1: cose.RSAKey, 3: cose.AlgRS256, -1: key.N.Bytes(), -2: exponent})
 	}
-	return false
+	return nil, cose.ErrUnsupportedKey
+}
+
+// attestedPasskey returns the value of comms.AddPasskey for a new passkey. response is the browser's
+// AuthenticatorAttestationResponse in JSON. px requests no attestation statement, and so verifies none.
+func attestedPasskey(response string) (string, error) {
+	var raw protocol.AuthenticatorAttestationResponse
+	if err := json.Unmarshal([]byte(response), &raw); err != nil {
+		return "", err
+	}
+	parsed, err := raw.Parse()
+	if err != nil {
+		return "", err
+	}
+	credential := parsed.AttestationObject.AuthData.AttData
+	key, _ := pem.Decode([]byte(cose.DisplayPublicKey(credential.CredentialPublicKey)))
+	if key == nil {
+		return "", cose.ErrUnsupportedKey
+	}
+	encode := base64.RawURLEncoding.EncodeToString
+	return encode(credential.CredentialID) + " " + encode(key.Bytes), nil
 }

@@ -54,7 +54,7 @@ type action struct {
 	Linked uint64 // "send": see chat.Outgoing
 	Awaits bool   // "send": see chat.Outgoing.AwaitsQuery
 
-	Data string // "subscribe" and "passkey": the value of comms.SetSubscription or comms.AddPasskey
+	Data string // "subscribe": the value of comms.SetSubscription; "passkey": see attestedPasskey
 
 	Panel string // "panel": the dialog to show; empty closes it. "hello": the dialog that is open
 

@@ -1,7 +1,7 @@
 // Binary values as text.
 
 /** @param {ArrayBuffer} bytes */
-export const toBase64 = bytes => btoa(String.fromCharCode(...new Uint8Array(bytes)))
+const toBase64 = bytes => btoa(String.fromCharCode(...new Uint8Array(bytes)))
 
 /** @param {ArrayBuffer} bytes */
 export const toBase64URL = bytes => toBase64(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')

@@ -1,7 +1,6 @@
 // Saving a passkey, and signing in with one; see passkeys.go.
 /** @import {DeviceState} from '../protocol.js' */
-import {attestedKey} from './attestation.js'
-import {fromBase64URL, toBase64, toBase64URL} from './base64.js'
+import {fromBase64URL, toBase64URL} from './base64.js'
 import {close, send} from './connection.js'
 import {showNotice, showOffline} from './notices.js'
 import {closePanel} from './panels.js'
@@ -42,7 +41,7 @@ export function sendPasskey() {
 }
 
 /**
- * create returns the ID and the public key of a new passkey, or "" after showing why there is none.
+ * create returns the authenticator's response for a new passkey in JSON, or "" after showing why there is none.
  * @param {string} user
  * @param {string[]} ids of the account's passkeys, which a password manager must not overwrite
  */
@@ -56,11 +55,11 @@ async function create(user, ids) {
 			authenticatorSelection: {residentKey: 'required', requireResidentKey: true, userVerification: 'required'},
 			excludeCredentials: ids.map(id => ({type: 'public-key', id: fromBase64URL(id)})),
 		}})
-		const {rawId, response} = /** @type {PublicKeyCredential} */ (credential)
-		const attestation = /** @type {AuthenticatorAttestationResponse} */ (response)
-		const key = attestation.getPublicKey?.() ?? await attestedKey(attestation.attestationObject, rawId)
-		if (key) return `${toBase64URL(rawId)} ${toBase64URL(key)}`
-		showNotice('This browser cannot save a passkey.')
+		const {response} = /** @type {PublicKeyCredential} */ (credential)
+		return JSON.stringify({ // Some password managers lack toJSON() and getPublicKey().
+			clientDataJSON: toBase64URL(response.clientDataJSON),
+			attestationObject: toBase64URL(/** @type {AuthenticatorAttestationResponse} */ (response).attestationObject),
+		})
 	} catch (error) {
 		const exists = error instanceof DOMException && error.name === 'InvalidStateError'
 		showNotice(exists ? 'This device already has a passkey for your account.' : 'No passkey was saved.')
@@ -87,10 +86,14 @@ async function answerChallenge() {
 	const answer = /** @type {AuthenticatorAssertionResponse} */ (credential.response)
 	const result = await post('passkey', JSON.stringify({
 		id: toBase64URL(credential.rawId),
-		user: new TextDecoder().decode(answer.userHandle ?? undefined),
-		clientData: toBase64(answer.clientDataJSON),
-		authenticatorData: toBase64(answer.authenticatorData),
-		signature: toBase64(answer.signature),
+		rawId: toBase64URL(credential.rawId),
+		type: 'public-key',
+		response: {
+			userHandle: answer.userHandle && toBase64URL(answer.userHandle),
+			clientDataJSON: toBase64URL(answer.clientDataJSON),
+			authenticatorData: toBase64URL(answer.authenticatorData),
+			signature: toBase64URL(answer.signature),
+		},
 	}))
 	return result?.ok ? '' : refusalOf(result)
 }

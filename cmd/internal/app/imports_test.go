@@ -55,6 +55,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"github.com/sahilm/fuzzy":                "client/command",
 		"golang.org/x/term":                      "cmd",
 		"golang.org/x/crypto/ssh":                "cmd",
+		"github.com/go-webauthn":                 "client/web",
 		"modernc.org/libc":                       "shard/roomlog/sqlitelog",
 	}
 	// The client's state package is pure: events reach it as actions.

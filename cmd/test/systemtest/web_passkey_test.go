@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -19,47 +20,58 @@ func (p *tab) usePasskeyAt(url string) {
 	p.click("#use-passkey", "")
 }
 
-func (p *tab) addAuthenticator() {
+// addAuthenticator adds a virtual authenticator. The passkeys of a synced one have the backup flags.
+func (p *tab) addAuthenticator(isSynced bool) {
 	p.t.Helper()
 	p.do("WebAuthn.enable", nil)
 	p.do("WebAuthn.addVirtualAuthenticator", params{"options": params{
 		"protocol": "ctap2", "transport": "internal", "hasResidentKey": true, "hasUserVerification": true, "isUserVerified": true,
+		"defaultBackupEligibility": isSynced, "defaultBackupState": isSynced,
 	}})
 }
 
-// compareAttestedKey creates a credential with a COSE algorithm, and checks attestedKey against getPublicKey().
-const compareAttestedKey = `(async () => {
-	const {attestedKey} = await import('./attestation.js')
-	const {rawId, response} = await navigator.credentials.create({publicKey: {
-		rp: {name: 'test'},
-		user: {id: new Uint8Array(1), name: 'test', displayName: 'test'},
-		challenge: new Uint8Array(32),
-		pubKeyCredParams: [{type: 'public-key', alg: %d}],
-	}})
-	const key = await attestedKey(response.attestationObject, rawId)
-	return !!key && new Uint8Array(key).join() === new Uint8Array(response.getPublicKey()).join()
-})()`
+// offerOnlyAlgorithm makes the page create its passkeys with one COSE algorithm. It also disables getPublicKey(), which
+// some password managers lack.
+const offerOnlyAlgorithm = `{
+	AuthenticatorAttestationResponse.prototype.getPublicKey = () => null
+	const create = navigator.credentials.create.bind(navigator.credentials)
+	navigator.credentials.create = ({publicKey}) =>
+		create({publicKey: {...publicKey, pubKeyCredParams: publicKey.pubKeyCredParams.filter(p => p.alg === %d)}})
+}`
 
-func TestLongWebPasskeyWithoutGetPublicKey(t *testing.T) {
+// TestLongWebPasskeysOfEachKind saves passkeys with release 0.12.0 and with this one, and signs in with this one.
+func TestLongWebPasskeysOfEachKind(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
-	chromium, dir := startChromium(t), t.TempDir()
-	startShard(t, dir, "s1")
-	router := startRouter(t, dir).addr("client")
-	url := strings.Replace(startWeb(t, dir, router).addr("url"), "127.0.0.1", "localhost", 1)
+	chromium, dir, router, address := startChromium(t), t.TempDir(), freeAddr(t), freeAddr(t)
+	url := "http://" + strings.Replace(address, "127.0.0.1", "localhost", 1)
+	tabs := map[string]*tab{}
+	save := func(user string, algorithm int, isSynced bool) {
+		p := chromium.signUp(url, user)
+		p.addAuthenticator(isSynced)
+		p.eval(fmt.Sprintf(offerOnlyAlgorithm, algorithm))
+		p.click("#offer button", "Save a passkey")
+		p.see("#notice", "Your passkey is saved")
+		tabs[user] = p
+	}
+	saveEachKind := func(prefix string) {
+		save(prefix+"es256", -7, false)
+		save(prefix+"synced", -7, true)
+		save(prefix+"eddsa", -8, false)
+		save(prefix+"rs256", -257, true)
+	}
 
-	p := chromium.signUp(url, "ada")
-	p.addAuthenticator()
-	p.eval("AuthenticatorAttestationResponse.prototype.getPublicKey = () => null")
-	p.click("#offer button", "Save a passkey")
-	p.see("#notice", "Your passkey is saved")
-	p.usePasskeyAt(url)
-	p.see("#me", "ada")
-
-	for name, algorithm := range map[string]int{"ES256": -7, "EdDSA": -8, "RS256": -257} {
-		if p.eval(fmt.Sprintf(compareAttestedKey, algorithm)) != "true" {
-			t.Errorf("%s: the attested key differs from the result of getPublicKey()", name)
-		}
+	old, err := launch(t, upCommandOn(released.Px(t, "fc588de7"), dir, router, "--web", address))
+	if err != nil {
+		t.Fatal(err)
+	}
+	saveEachKind("old-")
+	stopCleanly(old)
+	startUpOn(t, dir, router, "--web", address)
+	saveEachKind("new-")
+	for user, p := range tabs {
+		p.usePasskeyAt(url)
+		p.see("#me", user)
 	}
 }
 
@@ -76,7 +88,7 @@ func TestLongWebPasskeys(t *testing.T) {
 	url := startGateway()
 
 	p := chromium.signUp(url, "ada")
-	p.addAuthenticator()
+	p.addAuthenticator(false)
 	p.see("#offer", "Save a passkey")
 	p.saveScreenshot("offer-1280")
 	p.click("#offer button", "Save a passkey")
