@@ -1,14 +1,11 @@
 package push
 
 import (
-	"crypto/ecdsa"
-	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base64"
-	"encoding/json"
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/golang-jwt/jwt/v5"
 
 	"positivity-exchange/comms/server/accounts"
 )
@@ -41,7 +38,8 @@ func (v *vapidTokens) authorization(key accounts.PushKey, origin, subject string
 	if t, cached := v.byOrigin[origin]; cached {
 		return t.header, nil
 	}
-	token, err := signToken(key.Private, origin, subject, now.Add(tokenLifetime))
+	claims := jwt.MapClaims{"aud": origin, "exp": now.Add(tokenLifetime).Unix(), "sub": subject}
+	token, err := jwt.NewWithClaims(jwt.SigningMethodES256, claims).SignedString(key.Private)
 	if err != nil {
 		return "", err
 	}
@@ -50,27 +48,4 @@ func (v *vapidTokens) authorization(key accounts.PushKey, origin, subject string
 	}
 	v.byOrigin[origin] = vapidToken{header: "vapid t=" + token + ", k=" + key.Public, key: key.Public, signedAt: now}
 	return v.byOrigin[origin].header, nil
-}
-
-// signToken returns a JSON Web Token with an ES256 signature.
-func signToken(key *ecdsa.PrivateKey, audience, subject string, expires time.Time) (string, error) {
-	claims, err := json.Marshal(struct {
-		Audience string `json:"aud"`
-		Expires  int64  `json:"exp"`
-		Subject  string `json:"sub"`
-	}{audience, expires.Unix(), subject})
-	if err != nil {
-		return "", err
-	}
-	encode := base64.RawURLEncoding.EncodeToString
-	signed := encode([]byte(`{"typ":"JWT","alg":"ES256"}`)) + "." + encode(claims)
-	digest := sha256.Sum256([]byte(signed))
-	r, s, err := ecdsa.Sign(rand.Reader, key, digest[:])
-	if err != nil {
-		return "", err
-	}
-	signature := make([]byte, 64)
-	r.FillBytes(signature[:32])
-	s.FillBytes(signature[32:])
-	return signed + "." + encode(signature), nil
 }

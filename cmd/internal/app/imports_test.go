@@ -56,6 +56,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"golang.org/x/term":                      "cmd",
 		"golang.org/x/crypto/ssh":                "cmd",
 		"github.com/go-webauthn":                 "client/web",
+		"github.com/golang-jwt":                  "shard/push",
 		"modernc.org/libc":                       "shard/roomlog/sqlitelog",
 	}
 	// The client's state package is pure: events reach it as actions.

@@ -21,6 +21,7 @@ import (
 	"github.com/coder/websocket/wsjson"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
@@ -88,17 +89,23 @@ func (s *pushService) serveFirefox(w http.ResponseWriter, r *http.Request) {
 
 // startShard starts a shard that trusts the service.
 func (s *pushService) startShard(dir, name, webURL string) *process {
+	return s.start(exec.Command(pxBinary(), "shard", "--name", name, "--data", dir, "--gossip", "127.0.0.1:0",
+		"--web-url", webURL))
+}
+
+// start runs a command that includes a shard, which trusts the service.
+func (s *pushService) start(cmd *exec.Cmd) *process {
 	roots := filepath.Join(s.t.TempDir(), "roots.pem")
 	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.endpoints.Certificate().Raw})
 	if err := os.WriteFile(roots, certificate, 0o600); err != nil {
 		s.t.Fatal(err)
 	}
-	cmd := exec.Command(pxBinary(), "shard", "--name", name, "--data", dir, "--gossip", "127.0.0.1:0", "--push-delay", "100ms",
-		"--web-url", webURL, "--web-push", "--web-push-host", strings.TrimPrefix(s.endpoints.URL, "https://"))
+	cmd.Args = append(cmd.Args, "--push-delay", "100ms",
+		"--web-push", "--web-push-host", strings.TrimPrefix(s.endpoints.URL, "https://"))
 	cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+roots)
 	p, err := launch(s.t, cmd)
 	if err != nil {
-		s.t.Fatalf("px shard: %v\n%s", err, p.log())
+		s.t.Fatalf("px %s: %v\n%s", cmd.Args[1], err, p.log())
 	}
 	return p
 }
@@ -166,6 +173,30 @@ func TestLongWebPushInFirefox(t *testing.T) {
 func TestSoakWebPushInFirefox(t *testing.T) {
 	testlevel.Soak(t)
 	testPushInFirefox(t, 20)
+}
+
+func TestLongWebPushOfRelease012InFirefox(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	service, dir, router, address := startPushService(t), t.TempDir(), freeAddr(t), freeAddr(t)
+	url := "http://" + address
+	up := func(binary string) *process {
+		return service.start(upCommandOn(binary, dir, router, "--web", address, "--web-url", url))
+	}
+	old := up(released.Px(t, "fc588de7"))
+	p := drivenPage{t, startFirefox(t, service.preferences())}
+	p.must(p.navigate(url))
+	p.click("#name", "")
+	p.typeKeys("ada" + enterKey)
+	p.click("#offer button", "Notify me on this device")
+	p.seeNotification("Notifications are on")
+	p.must(p.navigate(url + "/icon.svg")) // The page must not subscribe again.
+	stopCleanly(old)
+
+	up(pxBinary())
+	bob := registerUsers(t, router, "bob")["bob"]
+	drainEvents(bob)
+	p.seeMention(bob, "after the upgrade")
 }
 
 // testPushInFirefox subscribes, reloads the page several times, and then receives notifications while it is closed.
