@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/metrics"
 	"positivity-exchange/comms/server/redact"
 )
 
@@ -23,12 +24,12 @@ func (r *Router) serveMonitoring(ctx context.Context) {
 			return r.notReadyReason(), forMonitoring(r.opts.Names, comms.StatusReport{Faults: r.faults()}).Faults
 		},
 		status: status,
-		metrics: func(w http.ResponseWriter, req *http.Request) {
-			writeMetrics(w, status(req.Context()), r.missingShards(), r.notReadyReason() == "")
+		metrics: func(ctx context.Context, s metrics.Scrape) {
+			addClusterMetrics(s, status(ctx), r.missingShards(), r.notReadyReason() == "")
 			if r.opts.Replicas != nil {
-				ctx, cancel := context.WithTimeout(req.Context(), time.Second)
+				ctx, cancel := context.WithTimeout(ctx, time.Second)
 				defer cancel()
-				writeTolerance(w, r.opts.Replicas.FailuresTolerated(ctx))
+				addTolerance(s, r.opts.Replicas.FailuresTolerated(ctx))
 			}
 		},
 	})
@@ -38,7 +39,7 @@ func (r *Router) serveMonitoring(ctx context.Context) {
 type monitoringEndpoints struct {
 	readiness func() (whyNot string, faults []comms.Fault)
 	status    func(context.Context) comms.StatusReport
-	metrics   http.HandlerFunc
+	metrics   func(context.Context, metrics.Scrape)
 }
 
 // serveEndpoints serves a monitoring port until ctx ends.
@@ -50,10 +51,7 @@ func serveEndpoints(ctx context.Context, ln net.Listener, logger *slog.Logger, e
 		w.Header().Set("Content-Type", "application/json")
 		json.NewEncoder(w).Encode(endpoints.status(req.Context())) //nolint:errcheck // fails only if the client has disconnected
 	})
-	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, req *http.Request) {
-		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-		endpoints.metrics(w, req)
-	})
+	mux.Handle("GET /metrics", metrics.Handler(logger, endpoints.metrics))
 	server := &http.Server{Handler: mux, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, ErrorLog: redact.ErrorLog(logger)}
 	stop := context.AfterFunc(ctx, func() { server.Close() })
 	defer stop()

@@ -250,7 +250,7 @@ func TestHealthAndStatus(t *testing.T) {
 	if _, body := get("/status"); json.Unmarshal([]byte(body), &status) != nil || status.Partitions != membership.Partitions || !status.Members[0].Cut {
 		t.Errorf("status: %s", body)
 	}
-	if code, body := get("/metrics"); code != http.StatusOK || !strings.Contains(body, "\npx_ready 0\n") || !strings.Contains(body, "\npx_cut{name=\"s1\",") {
+	if code, body := get("/metrics"); code != http.StatusOK || !strings.Contains(body, "\npx_ready 0\n") || !strings.Contains(body, "\npx_cut{boot=\"s1-boot\",name=\"s1\",") {
 		t.Errorf("metrics: %d %s", code, body)
 	}
 	r.gossip.set()

@@ -4,10 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"net"
-	"net/http"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/comms/server/metrics"
 	"positivity-exchange/membership"
 )
 
@@ -25,13 +25,12 @@ func ServeShardMonitoring(
 			return shardNotReadyReason(now.Members[0], names), now.Faults
 		},
 		status: func(context.Context) comms.StatusReport { return report() },
-		metrics: func(w http.ResponseWriter, _ *http.Request) {
+		metrics: func(_ context.Context, s metrics.Scrape) {
 			now := report()
 			for i := range now.Faults {
 				now.Faults[i].Members = []string{now.Members[0].Name}
 			}
-			writeNodeMetrics(w, now)
-			writeStoreDelays(w, now)
+			addNodeMetrics(s, now)
 		},
 	})
 }

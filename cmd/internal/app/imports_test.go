@@ -57,6 +57,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"golang.org/x/crypto/ssh":                "cmd",
 		"github.com/go-webauthn":                 "client/web",
 		"github.com/golang-jwt":                  "shard/push",
+		"github.com/prometheus/client_golang":    "comms/server/metrics",
 		"modernc.org/libc":                       "shard/roomlog/sqlitelog",
 	}
 	// The client's state package is pure: events reach it as actions.

@@ -113,7 +113,7 @@ func TestFullPartitionDiskIsReported(t *testing.T) {
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir)
 	awaitHealthy(t, router)
-	awaitMetric(t, router, `px_disk_size_bytes\{.*\} 16777216`)
+	awaitMetric(t, router, `px_disk_size_bytes\{.*\} 1\.6777216e\+07`)
 	ballast := filepath.Join(small, "ballast")
 	more, noneFree := make([]byte, 17<<20), regexp.MustCompile(`(?m)^px_disk_free_bytes\{.*\} 0$`)
 	// Grow the ballast until px sees no free byte. px occasionally writes a probe file, whose removal frees space

@@ -185,7 +185,7 @@ func TestLongMachineWithoutStoreHasHealthChecks(t *testing.T) {
 	m := first.add("", "--no-store")
 	m.awaitHTTP("/healthz", http.StatusOK, "ok")
 	m.awaitHTTP("/readyz", http.StatusOK, "ready")
-	m.awaitHTTP("/metrics", http.StatusOK, `px_stored_total{name="`+m.name()+`-s1"`)
+	m.awaitHTTP("/metrics", http.StatusOK, `name="`+m.name()+`-s1",role="shard",le="+Inf"}`)
 	m.awaitHTTP("/status", http.StatusOK, m.name()+"-s1")
 
 	second := first.add("", "--no-store", "--http", m.probes)

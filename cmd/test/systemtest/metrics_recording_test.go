@@ -78,7 +78,7 @@ func (r recording) series(job string) map[string][]string {
 				up = "up 0\n"
 			}
 			for line := range strings.Lines(up + maskFullHostDisk(metrics)) {
-				if strings.HasPrefix(line, "#") {
+				if line != up && !strings.HasPrefix(line, "px_") {
 					continue
 				}
 				at := strings.LastIndex(line, " ")
@@ -97,7 +97,7 @@ func (r recording) series(job string) map[string][]string {
 	return all
 }
 
-var diskMetrics = regexp.MustCompile(`(?m)^px_disk_free_bytes\{.*\} (\d+)\n(?s:.*?)^px_disk_size_bytes\{.*\} (\d+)$`)
+var diskMetrics = regexp.MustCompile(`(?m)^px_disk_free_bytes\{.*\} (\S+)\n(?s:.*?)^px_disk_size_bytes\{.*\} (\S+)$`)
 
 // maskFullHostDisk reports the machine's own disk as empty if it is nearly full. Otherwise every test would
 // get an unrelated alert. The disks that tests fill are small.
@@ -111,5 +111,5 @@ func maskFullHostDisk(metrics string) string {
 	if size < 1<<28 || free > size/8 {
 		return metrics
 	}
-	return regexp.MustCompile(`(?m)^(px_disk_free_bytes\{.*\}) \d+$`).ReplaceAllString(metrics, "$1 "+disk[2])
+	return regexp.MustCompile(`(?m)^(px_disk_free_bytes\{.*\}) \S+$`).ReplaceAllString(metrics, "$1 "+disk[2])
 }

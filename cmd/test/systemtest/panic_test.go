@@ -263,7 +263,9 @@ func TestSSHGatewayReportsPanics(t *testing.T) {
 	}
 	before := record()
 	h.run("", h.ssh("anyone"), "panic-in-ssh-request")
-	await(t, "the counted panic", func() bool { return record()[0]["r1"] != before[0]["r1"] })
+	await(t, "the counted panic", func() bool {
+		return strings.Contains(record()[0]["r1"], "\npx_contained_panics_total 1\n")
+	})
 	r := replayOf(repeatScrape(longestWait, scrape{"r1": "px_ready 1\n"}))
 	r.jobs["px_ssh"], r.queries = slices.Concat(before[4:], record()[:4]), firing("PxPanicContained")
 	if err := r.run(t); err != nil {

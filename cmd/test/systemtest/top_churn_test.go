@@ -52,8 +52,9 @@ func takeSnapshot(t *testing.T, router *process) statusSnapshot {
 	}
 	_, text := getHTTP(t, router, "/metrics")
 	values := map[string]string{}
-	for _, m := range regexp.MustCompile(`(?m)^(\w+)\{name="(s\d+)",role="shard"(?:,boot="([^"]+)")?(?:,state="(\w+)")?\} (\d+)$`).FindAllStringSubmatch(text, -1) {
-		metric, name := m[1], m[2]
+	sample := regexp.MustCompile(`(?m)^(\w+)\{(?:boot="([^"]+)",)?name="(s\d+)",role="shard"(?:,state="(\w+)")?\} (\S+)$`)
+	for _, m := range sample.FindAllStringSubmatch(text, -1) {
+		metric, boot, name := m[1], m[2], m[3]
 		values[metric+name] = m[5]
 		switch metric {
 		case "px_member":
@@ -61,7 +62,8 @@ func takeSnapshot(t *testing.T, router *process) statusSnapshot {
 		case "px_missing":
 			g.missing = append(g.missing, name)
 		case "px_stored_total": // the last of these metrics
-			g.stored[m[3]], _ = strconv.ParseUint(m[5], 10, 64)
+			stored, _ := strconv.ParseFloat(m[5], 64)
+			g.stored[boot] = uint64(stored)
 			g.metrics[name] = strings.Join([]string{values["px_member"+name], values["px_partitions_owned"+name], values["px_rooms_open"+name], values["px_sessions"+name]}, " ")
 		}
 	}

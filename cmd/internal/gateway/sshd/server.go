@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/cmd/internal/gateway"
 	"positivity-exchange/comms/server/limits"
+	"positivity-exchange/comms/server/metrics"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/membership"
@@ -84,7 +85,7 @@ func (srv *Server) FollowRouters(ctx context.Context, cache string) { srv.cluste
 // ServeMetrics serves /metrics until ctx is cancelled. It closes the listener.
 func (srv *Server) ServeMetrics(ctx context.Context, ln net.Listener) {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) { gateway.WritePanicMetric(w) })
+	mux.Handle("GET /metrics", metrics.Handler(srv.logger, gateway.AddPanicMetric))
 	server := &http.Server{Handler: mux, ReadTimeout: stopTimeout, ErrorLog: redact.ErrorLog(srv.logger)}
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 	if err := server.Serve(ln); ctx.Err() == nil {

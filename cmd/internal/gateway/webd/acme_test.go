@@ -145,13 +145,12 @@ func TestFailedRenewalIsReportedAtOnce(t *testing.T) {
 			continue
 		}
 		a.watch(ctx)
-		var metrics strings.Builder
-		New(Options{Certificate: a}).writeMetrics(&metrics)
+		metrics := scrapeMetrics(New(Options{Certificate: a}))
 		if !strings.Contains(log.String(), "cannot renew") || !strings.Contains(log.String(), testReason) {
 			t.Errorf("%+v: the log lacks the failure or its reason:\n%s", c, log)
 		}
-		if !strings.Contains(metrics.String(), "\npx_web_acme_failing 1\n") {
-			t.Errorf("%+v: the metrics lack the failure:\n%s", c, &metrics)
+		if !strings.Contains(metrics, "\npx_web_acme_failing 1\n") {
+			t.Errorf("%+v: the metrics lack the failure:\n%s", c, metrics)
 		}
 		if _, err := a.certificateFor(&tls.ClientHelloInfo{ServerName: testHost}); err != nil {
 			t.Errorf("%+v: the old certificate is not served: %v", c, err)

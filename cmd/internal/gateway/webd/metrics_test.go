@@ -3,12 +3,23 @@ package webd
 import (
 	"flag"
 	"fmt"
+	"log/slog"
+	"net/http/httptest"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
+
+	"positivity-exchange/comms/server/metrics"
 )
 
 var updateReference = flag.Bool("update", false, "rewrite the gateway's section of the generated metrics reference")
+
+func scrapeMetrics(s *Server) string {
+	w := httptest.NewRecorder()
+	metrics.Handler(slog.New(slog.DiscardHandler), s.addMetrics).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	return w.Body.String()
+}
 
 // TestReferencesAreCurrent checks the last section of the metrics reference. Package router generates the others.
 func TestReferencesAreCurrent(t *testing.T) {
@@ -19,8 +30,10 @@ func TestReferencesAreCurrent(t *testing.T) {
 	}
 	want, _, _ := strings.Cut(string(page), heading)
 	want += heading + "\nEach [web gateway](monitoring.md#web-gateway) serves only its own metrics.\n\n| Metric | Type | Description |\n|---|---|---|\n"
-	for _, m := range New(Options{Certificate: NewACME("", "", "", nil, nil)}).metrics() {
-		want += fmt.Sprintf("| `%s` | %s | %s |\n", m.name, m.kind, m.help)
+	exported := scrapeMetrics(New(Options{Certificate: NewACME("", "", "", nil, nil)}))
+	for _, m := range regexp.MustCompile(`# HELP (px_web_\S+) (.*)\n# TYPE \S+ (\S+)`).FindAllStringSubmatch(exported, -1) {
+		name, help, kind := m[1], m[2], m[3]
+		want += fmt.Sprintf("| `%s` | %s | %s |\n", name, kind, help)
 	}
 	if *updateReference {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
