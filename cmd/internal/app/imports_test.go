@@ -58,6 +58,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"github.com/go-webauthn":                 "client/web",
 		"github.com/golang-jwt":                  "shard/push",
 		"github.com/prometheus/client_golang":    "comms/server/metrics",
+		"github.com/prometheus/procfs":           "cmd/internal/load/stress",
 		"modernc.org/libc":                       "shard/roomlog/sqlitelog",
 	}
 	// The client's state package is pure: events reach it as actions.

@@ -1,18 +1,14 @@
 package stress
 
 import (
-	"bufio"
-	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/netip"
 	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
+	"slices"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -26,61 +22,40 @@ func usageOf(pid int) (u Usage, err error) {
 		return u, fmt.Errorf("cannot read the CPU time of process %d: %w", pid, err)
 	}
 	u.CPU = time.Duration(ts.Nano())
-	kib, err := procField(pid, "status", "VmRSS:")
+	process, err := procfs.NewProc(pid)
 	if err != nil {
 		return u, err
 	}
-	u.Memory = kib << 10
-	return u, nil
+	status, err := process.NewStatus()
+	u.Memory = int64(status.VmRSS)
+	return u, err
 }
 
 // ActivityOf measures a process, and resets its peak memory.
 func ActivityOf(pid int) (Activity, error) {
 	usage, usageErr := usageOf(pid)
-	read, readErr := procField(pid, "io", "rchar:")
-	written, writtenErr := procField(pid, "io", "wchar:")
-	peakKiB, peakErr := procField(pid, "status", "VmHWM:")
+	process, err := procfs.NewProc(pid)
+	if err := errors.Join(usageErr, err); err != nil {
+		return Activity{}, err
+	}
+	io, ioErr := process.IO()
+	status, statusErr := process.NewStatus()
 	resetErr := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
-	activity := Activity{CPU: usage.CPU, BytesRead: read, BytesWritten: written, PeakMemory: peakKiB << 10}
-	return activity, errors.Join(usageErr, readErr, writtenErr, peakErr, resetErr)
-}
-
-// procField reads the number after key in a file of /proc/PID.
-func procField(pid int, file, key string) (int64, error) {
-	path := fmt.Sprintf("/proc/%d/%s", pid, file)
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(string(b)) {
-		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == key {
-			return strconv.ParseInt(fields[1], 10, 64)
-		}
-	}
-	return 0, fmt.Errorf("cannot measure resource usage: %s has no field %q", path, key)
+	return Activity{
+		CPU: usage.CPU, BytesRead: int64(io.RChar), BytesWritten: int64(io.WChar), PeakMemory: int64(status.VmHWM),
+	}, errors.Join(ioErr, statusErr, resetErr)
 }
 
 // machineCPUTime returns the CPU time used by all processes on the machine, including steal time.
 func machineCPUTime() (time.Duration, error) {
-	b, err := os.ReadFile("/proc/stat")
+	proc, err := procfs.NewDefaultFS()
 	if err != nil {
 		return 0, err
 	}
-	// cpu user nice system idle iowait irq softirq steal, in ticks of 10 ms
-	first, _, _ := strings.Cut(string(b), "\n")
-	fields := strings.Fields(first)
-	if len(fields) < 9 {
-		return 0, errors.New("cannot measure the machine's CPU time: /proc/stat has too few fields")
-	}
-	var ticks int64
-	for _, i := range []int{1, 2, 3, 6, 7, 8} {
-		n, err := strconv.ParseInt(fields[i], 10, 64)
-		if err != nil {
-			return 0, err
-		}
-		ticks += n
-	}
-	return time.Duration(ticks) * 10 * time.Millisecond, nil
+	stat, err := proc.Stat()
+	cpu := stat.CPUTotal
+	seconds := cpu.User + cpu.Nice + cpu.System + cpu.IRQ + cpu.SoftIRQ + cpu.Steal
+	return time.Duration(seconds * float64(time.Second)), err
 }
 
 // Listener returns the local process that listens on addr.
@@ -93,42 +68,39 @@ func Listener(addr string) (pid int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	links, err := filepath.Glob("/proc/[0-9]*/fd/*")
+	processes, err := procfs.AllProcs()
 	if err != nil {
 		return 0, err
 	}
-	want := "socket:[" + inode + "]"
-	for _, path := range links {
-		if target, err := os.Readlink(path); err == nil && target == want {
-			return strconv.Atoi(strings.Split(path, "/")[2])
+	for _, process := range processes {
+		targets, _ := process.FileDescriptorTargets() // The process may have ended, or belong to another user.
+		if slices.Contains(targets, fmt.Sprintf("socket:[%d]", inode)) {
+			return process.PID, nil
 		}
 	}
 	return 0, fmt.Errorf("cannot inspect the process that listens at %s", addr)
 }
 
 // listenInode returns the inode of a listening IPv4 socket.
-func listenInode(at netip.AddrPort) (string, error) {
+func listenInode(at netip.AddrPort) (uint64, error) {
 	if !at.Addr().Is4() {
-		return "", errors.New("cannot find the server's process, because its address is not IPv4: pass the process ID with --pid")
+		return 0, errors.New("cannot find the server's process, because its address is not IPv4: pass the process ID with --pid")
 	}
-	ip := at.Addr().As4()
-	var swapped [4]byte // the table has addresses in the machine's byte order
-	binary.NativeEndian.PutUint32(swapped[:], binary.BigEndian.Uint32(ip[:]))
-	port := fmt.Sprintf("%04X", at.Port())
-	want := []string{strings.ToUpper(hex.EncodeToString(swapped[:])) + ":" + port, "00000000:" + port}
-	f, err := os.Open("/proc/net/tcp")
+	proc, err := procfs.NewDefaultFS()
 	if err != nil {
-		return "", err
+		return 0, err
 	}
-	defer f.Close()
-	lines := bufio.NewScanner(f)
-	for lines.Scan() {
-		fields := strings.Fields(lines.Text())
-		if len(fields) > 9 && fields[3] == "0A" && (fields[1] == want[0] || fields[1] == want[1]) {
-			return fields[9], nil
+	sockets, err := proc.NetTCP() //nolint:staticcheck // netlink is faster, but px calls this only before a run
+	if err != nil {
+		return 0, err
+	}
+	for _, socket := range sockets {
+		hasAddress := socket.LocalAddr.IsUnspecified() || socket.LocalAddr.Equal(at.Addr().AsSlice())
+		if socket.St == unix.BPF_TCP_LISTEN && socket.LocalPort == uint64(at.Port()) && hasAddress {
+			return socket.Inode, nil
 		}
 	}
-	return "", fmt.Errorf("nothing on this machine listens at %s", at)
+	return 0, fmt.Errorf("nothing on this machine listens at %s", at)
 }
 
 // raiseDescriptorLimit raises the limit of open file descriptors to need.
