@@ -100,7 +100,7 @@ func runClient(c *cli.Context) error {
 		config.User = c.String("user")
 	}
 	if config.Log != "" {
-		log, err := service.OpenLogFile(config.Log, service.MaxLogFile)
+		log, err := service.OpenLogFile(config.Log)
 		if err != nil {
 			warn(fmt.Errorf("cannot open the log file: %w", err))
 		} else {

@@ -73,7 +73,7 @@ func runUp(c *cli.Context) error {
 		if err := os.MkdirAll(c.String("data"), 0o700); err != nil {
 			return fmt.Errorf("data directory: %w", err)
 		}
-		f, err := service.OpenLogFile(filepath.Join(c.String("data"), "px.log"), service.MaxLogFile)
+		f, err := service.OpenLogFile(filepath.Join(c.String("data"), "px.log"))
 		if err != nil {
 			return fmt.Errorf("log file: %w", err)
 		}

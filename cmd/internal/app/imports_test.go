@@ -59,6 +59,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"github.com/golang-jwt":                  "shard/push",
 		"github.com/prometheus/client_golang":    "comms/server/metrics",
 		"github.com/prometheus/procfs":           "cmd/internal/load/stress",
+		"github.com/DeRuina/timberjack":          "cmd/internal/service",
 		"modernc.org/libc":                       "shard/roomlog/sqlitelog",
 	}
 	// The client's state package is pure: events reach it as actions.
