@@ -15,6 +15,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"positivity-exchange/resources/atomicfile"
 	"positivity-exchange/resources/textfile"
 )
 
@@ -89,12 +90,7 @@ func (c Config) Set(name, typed string) (Config, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return c, err
 	}
-	tmp := path + ".new"
-	defer os.Remove(tmp)
-	if err = os.WriteFile(tmp, []byte(changed), 0o600); err == nil {
-		err = os.Rename(tmp, path)
-	}
-	if err != nil {
+	if err := atomicfile.Replace(path, []byte(changed)); err != nil {
 		return c, err
 	}
 	return next, nil
