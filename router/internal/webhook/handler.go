@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"positivity-exchange/client"
 	"positivity-exchange/client/parts"
 	"positivity-exchange/comms"
@@ -57,10 +59,10 @@ type Options struct {
 type Handler struct {
 	Options
 	ctx             context.Context
-	requests        semaphore // limits authenticated requests in progress
-	slow            semaphore // limits slow uploads, which have released their request slot
-	unauthenticated semaphore // limits requests without a token in the URL or a header
-	parsing         semaphore
+	requests        *semaphore.Weighted // limits authenticated requests in progress
+	slow            *semaphore.Weighted // limits slow uploads, which have released their request slot
+	unauthenticated *semaphore.Weighted // limits requests without a token in the URL or a header
+	parsing         *semaphore.Weighted
 
 	mu         contain.Mutex
 	quotas     map[string]*userQuota    // by user name; entries are never removed
@@ -72,7 +74,8 @@ type Handler struct {
 func New(ctx context.Context, opts Options) *Handler {
 	return &Handler{
 		Options: opts, ctx: ctx,
-		requests: make(semaphore, maxRequests), slow: make(semaphore, maxSlow), unauthenticated: make(semaphore, maxUnauthenticated), parsing: make(semaphore, maxParsing),
+		requests: semaphore.NewWeighted(maxRequests), slow: semaphore.NewWeighted(maxSlow),
+		unauthenticated: semaphore.NewWeighted(maxUnauthenticated), parsing: semaphore.NewWeighted(maxParsing),
 		quotas: map[string]*userQuota{}, deliveries: map[string]*delivery{}, trackers: map[string]*alertTracker{},
 	}
 }
@@ -80,9 +83,9 @@ func New(ctx context.Context, opts Options) *Handler {
 // userQuota limits the work in progress for one user's webhooks, so that a noisy integration or a stalled room does
 // not block other users.
 type userQuota struct {
-	requests semaphore
-	slow     semaphore
-	unstored semaphore // limits the user's messages that are accepted but not stored yet
+	requests *semaphore.Weighted
+	slow     *semaphore.Weighted
+	unstored *semaphore.Weighted // limits the user's messages that are accepted but not stored yet
 }
 
 // quotaOf returns a user's quota, and creates it if necessary.
@@ -91,7 +94,10 @@ func (h *Handler) quotaOf(name string) *userQuota {
 	defer h.mu.Unlock()
 	s := h.quotas[name]
 	if s == nil {
-		s = &userQuota{make(semaphore, maxRequestsPerUser), make(semaphore, maxSlowPerUser), make(semaphore, maxUnstored)}
+		s = &userQuota{
+			semaphore.NewWeighted(maxRequestsPerUser), semaphore.NewWeighted(maxSlowPerUser),
+			semaphore.NewWeighted(maxUnstored),
+		}
 		h.quotas[name] = s
 	}
 	return s
@@ -163,16 +169,16 @@ type post struct {
 func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err error) {
 	began := time.Now()
 	from, err := h.authenticate(req, "")
-	var pools []semaphore
+	var pools []*semaphore.Weighted
 	switch {
 	case err == nil:
-		pools = []semaphore{from.requests, h.requests}
+		pools = []*semaphore.Weighted{from.requests, h.requests}
 	case err == errNoHook && strings.Trim(req.URL.Path, "/") == "":
-		pools = []semaphore{h.unauthenticated}
+		pools = []*semaphore.Weighted{h.unauthenticated}
 	default:
 		return p, err
 	}
-	held, ok := acquire(time.After(storeTimeout), pools...)
+	held, ok := acquire(storeTimeout, pools...)
 	if !ok {
 		return p, errBusy
 	}
@@ -193,9 +199,9 @@ func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err
 	defer cancel()
 	// Wait for a parsing slot without a timeout: the number of waiting requests is limited, and most senders would
 	// not retry.
-	h.parsing <- struct{}{}
+	h.parsing.Acquire(context.Background(), 1) //nolint:errcheck // the context never ends
 	p, err = func() (post, error) {
-		defer func() { <-h.parsing }()
+		defer h.parsing.Release(1)
 		return parse(req, u)
 	}()
 	switch {

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"slices"
 	"time"
 
 	"positivity-exchange/client"
@@ -38,15 +37,15 @@ func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhoo
 	if d == nil || d.awaited {
 		// If another request is still waiting for d, this request is not a retry of it, but a separate message with the
 		// same text.
-		kept, ok := acquire(nil, slices.Repeat([]semaphore{from.unstored}, 1+len(n.Text)/comms.MaxContent)...)
-		if !ok {
+		slots := int64(1 + len(n.Text)/comms.MaxContent)
+		if !from.unstored.TryAcquire(slots) {
 			h.mu.Unlock()
 			return errBusy
 		}
 		d = &delivery{done: make(chan struct{})}
 		h.deliveries[key] = d
 		h.Go(func() {
-			defer kept.release()
+			defer from.unstored.Release(slots)
 			h.store(d, key, from, n)
 		})
 	}

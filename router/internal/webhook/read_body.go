@@ -64,7 +64,7 @@ func (h *Handler) readAuthenticatedBody(w http.ResponseWriter, req *http.Request
 	case <-time.After(slowAfter):
 	}
 	timedOut := errTooManySlow
-	if slow, ok := acquire(nil, from.slow, h.slow); ok {
+	if slow, ok := acquire(0, from.slow, h.slow); ok {
 		held.release()
 		*held, timedOut = slow, errTooSlow
 		if err := http.NewResponseController(w).SetReadDeadline(time.Now().Add(slowTimeout)); err != nil {

@@ -152,9 +152,7 @@ func TestBodyIsNotReadWithoutAValidToken(t *testing.T) {
 			t.Errorf("%s: got %d, want 404", path, status)
 		}
 	}
-	for range maxParsing { // From here on, a request that is parsed never ends.
-		r.handler.parsing <- struct{}{}
-	}
+	r.handler.parsing.TryAcquire(maxParsing) // From here on, a request that is parsed never ends.
 	for _, body := range []string{`{"blocks":[{}]}`, `{"topic":"` + comms.NewHookSecret() + `","message":"hi"}`} {
 		if status, _ := r.send("POST", "/", "", strings.NewReader(body)); status != 404 {
 			t.Errorf("%s: got %d, want 404", body, status)
@@ -260,8 +258,8 @@ func TestSlowUploads(t *testing.T) {
 		if got, want := r.take(), []string{"quick", "compiling\nerror: cannot link"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		if h := r.handler; len(h.slow)+len(h.requests) != 0 {
-			t.Errorf("%d slow uploads and %d requests are still counted", len(h.slow), len(h.requests))
+		if h := r.handler; !h.slow.TryAcquire(maxSlow) || !h.requests.TryAcquire(maxRequests) {
+			t.Error("slow uploads or requests are still counted")
 		}
 	})
 }

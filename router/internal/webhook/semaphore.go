@@ -1,18 +1,21 @@
 package webhook
 
-import "time"
+import (
+	"context"
+	"time"
 
-// semaphore limits concurrent work. Each value in the channel is an occupied slot.
-type semaphore chan struct{}
+	"golang.org/x/sync/semaphore"
+)
 
 // heldSlots lists the semaphores in which one request occupies a slot.
-type heldSlots []semaphore
+type heldSlots []*semaphore.Weighted
 
-// acquire takes one slot of each pool, and waits for them until timeout fires. With a nil timeout it does not wait.
-// If it returns false, it holds nothing.
-func acquire(timeout <-chan time.Time, pools ...semaphore) (held heldSlots, ok bool) {
+// acquire takes one slot of each pool, and waits at most timeout for all of them. If it returns false, it holds nothing.
+func acquire(timeout time.Duration, pools ...*semaphore.Weighted) (held heldSlots, ok bool) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
 	for _, pool := range pools {
-		if !pool.take(timeout) {
+		if !pool.TryAcquire(1) && pool.Acquire(ctx, 1) != nil { // After the timeout, Acquire refuses even a free slot.
 			held.release()
 			return nil, false
 		}
@@ -21,27 +24,10 @@ func acquire(timeout <-chan time.Time, pools ...semaphore) (held heldSlots, ok b
 	return held, true
 }
 
-func (s semaphore) take(timeout <-chan time.Time) bool {
-	select {
-	case s <- struct{}{}:
-		return true
-	default:
-		if timeout == nil {
-			return false
-		}
-	}
-	select {
-	case s <- struct{}{}:
-		return true
-	case <-timeout:
-		return false
-	}
-}
-
 // release frees the slots.
 func (l *heldSlots) release() {
 	for _, pool := range *l {
-		<-pool
+		pool.Release(1)
 	}
 	*l = nil
 }

@@ -72,14 +72,18 @@ func TestUnstoredLongMessagesAreBoundedBySize(t *testing.T) {
 			var p post
 			p.Text = fmt.Sprint(i, strings.Repeat("x", parts.MaxText-10))
 			go r.handler.deliver(ctx, ctx, from, p) //nolint:errcheck // the test checks the effect
-			if synctest.Wait(); len(from.unstored) > maxUnstored-16 {
+			if synctest.Wait(); !from.unstored.TryAcquire(16) {
 				break
 			}
+			from.unstored.Release(16)
 		}
 		close(r.stalled)
 		synctest.Wait()
-		if got := len(r.take()); got != maxUnstored/16 || len(from.unstored) != 0 {
-			t.Errorf("%d messages were kept, want %d; %d slots are still held", got, maxUnstored/16, len(from.unstored))
+		if got := len(r.take()); got != maxUnstored/16 {
+			t.Errorf("%d messages were kept, want %d", got, maxUnstored/16)
+		}
+		if !from.unstored.TryAcquire(maxUnstored) {
+			t.Error("slots are still held")
 		}
 	})
 }
