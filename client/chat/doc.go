@@ -99,4 +99,22 @@
 // History loading (history_loading.go), read marks (read_marks_sync.go), persistence (save_state.go) and search
 // (search.go) each have a type that owns its fields. A slash command is declared in client/command, and takes effect in
 // a method of the type commands (slash_commands.go, room_commands.go, account_commands.go).
+//
+// # What users can rely on
+//
+//   - Text goes to the room that the user chose last. If that room does not open, nothing is sent.
+//   - A line with two readings, such as "/edit 3 apples", asks. So do /join, /dm #ROOM and /share if the name fits
+//     several rooms. Other commands and scripts prefer a room's name to another room's title.
+//   - A user's messages in a room keep their order. Deletions, reactions and moderation can overtake them, and
+//     archiving and leaving wait for them. A ban from a private room takes effect before later text is sent there.
+//   - In slow mode, up to three messages can wait. If the user leaves or quits, the shard posts them, unless it crashes
+//     first.
+//   - Quitting waits up to 5 s, and lists what remains. The next start sends messages, edits, deletions, reactions and
+//     a waiting /schedule or cancellation.
+//   - Moderation and settings require a retry after a minute offline or a restart. Without a response in 30 s (2
+//     minutes for /purge), they are listed as not confirmed.
+//   - A message is read once its last line has been displayed; one that addresses the user also requires its first
+//     line. A message for the user that arrives on an idle screen stays marked on the other devices.
+//   - In a poll with a link or code, or with spaces around one |, every | needs spaces around it. If the text itself
+//     contains a |, line breaks separate the answers.
 package chat

@@ -27,4 +27,15 @@
 // restrictions. Their state is saved in the cluster instead of on disk.
 //
 // The line-mode client is client/plain.
+//
+// # Input that arrives at once
+//
+// Keys that a user types while an SSH connection stalls arrive at once, and so does a paste that the terminal does not
+// mark. One line counts as typed, as do up to 20 with Backspace, a cursor key or a shortcut. More than 20 lines or 4
+// KiB without such keys count as pasted. For any other lines, the client asks. Outside lists, three Up or Down keys
+// that arrive at once count as the mouse wheel. In tmux over SSH, the keypad's Enter sends only if TERM starts with
+// tmux.
+//
+// The Enter that closes a list, the finder or the help never sends the draft: the client ignores a held Enter, and a
+// second one that follows at once.
 package tui

@@ -39,4 +39,20 @@
 //
 // To add a button, prefer data-run="/command" in a template, which needs no other code. To add a dialog, add a case to
 // session.renderPanel, a template "panel-NAME", and its title in index.html.
+//
+// # Rules for input
+//
+//   - Enter completes only a word that starts with @, #, : or /, a display name that the user has begun after @, or a
+//     row chosen with the arrow keys. It never completes a plain word. Tab accepts any list.
+//   - After a lost connection, the page resends messages, edits, deletions, /join, /dm and /create, but no other
+//     command.
+//   - A browser's tabs share one order for the messages and edits of a room. If a tab is closed, or does not respond
+//     for 2 s, another tab sends them. The text of a /dm line keeps its order only within its tab.
+//   - A draft's text and files are sent together, and later messages in that room wait for the upload. A photo above
+//     the size limit is attached as a JPEG copy of at most 4,096 pixels on each side, without metadata.
+//   - Pasted rich text keeps its formatting, unless that would change the words, lines or columns of the plain text.
+//   - A key that chooses from a list that is still loading waits, and the next keys queue behind it.
+//   - A dialog stays open, with what the user has entered, until the server has accepted it. It asks before it discards
+//     input. The Enter that closes a dialog never sends the draft: the page ignores a held Enter, and a second one
+//     within 0.75 s unless the user has typed or clicked in between.
 package web

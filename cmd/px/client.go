@@ -29,7 +29,7 @@ func clientCommand() *cli.Command {
 		UsageText: "px client [OPTIONS] [ROOM | LINK]\nexample: px client --user ada --room general\n" +
 			"example: px client https://chat.example.org",
 		Description: "LINK is the server's URL, an invitation or device link, or a link to a message. " +
-			"Press ? in the client for keyboard shortcuts. See px help terminal and px help slash-commands.",
+			"Press ? in the client for keyboard shortcuts. See px help clients and px help slash-commands.",
 		Flags: []cli.Flag{
 			cmdline.Group(connectionHeading, cmdline.StringFlag("router", "", routerUsage+" (default: the router in the configuration file, else the user's last one unless input is piped, else localhost:8080)"))[0],
 			cmdline.StringFlag("user", "", "log in as `NAME` for this run only. By default, px uses the username in the configuration file, or else the one that you chose when you first started the client. If the file has no username and standard input is not a terminal, px logs in as a guest"),

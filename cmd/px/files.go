@@ -31,7 +31,7 @@ func filesCommand() *cli.Command {
 	return &cli.Command{
 		Name: "files", Usage: "check the uploaded files, or move them to or from an S3 bucket",
 		UsageText:   "px files COMMAND [OPTIONS]\nexample: px files check\nexample: px files move s3",
-		Description: "Run these commands on a server, with the same S3 settings. See px help s3.",
+		Description: "Run these commands on a server, with the same S3 settings. See px help storage.",
 		Subcommands: []*cli.Command{{
 			Name: "check", Usage: "list the messages whose file is missing or damaged",
 			UsageText: "px files check [OPTIONS]\nexample: px files check\nexample: px files check --accept-losses",
@@ -143,10 +143,10 @@ func runMove(c *cli.Context, log roomlog.Log, target filestore.Tier) error {
 		printNote("waiting a minute, until any move in the other direction has stopped")
 	})
 	if errors.Is(err, filestore.ErrStaleClaim) {
-		return fmt.Errorf("%w; if this is the production cluster, run px files claim; see px help s3", err)
+		return fmt.Errorf("%w; if this is the production cluster, run px files claim; see px help storage", err)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; see px help s3", err)
+		return fmt.Errorf("%w; see px help storage", err)
 	}
 	if move == nil {
 		printNote("all files are already embedded")
@@ -181,7 +181,7 @@ func runMove(c *cli.Context, log roomlog.Log, target filestore.Tier) error {
 func prepareS3(c *cli.Context, log roomlog.Log) error {
 	url := s3Config(c).URL
 	if url == "" {
-		return cmdline.Usagef("px files move s3 requires --s3-url and credentials, the same as the servers have; see px help s3")
+		return cmdline.Usagef("px files move s3 requires --s3-url and credentials, the same as the servers have; see px help storage")
 	}
 	version, err := log.Version(c.Context)
 	if err := cmp.Or(err, probeBucket(c), roomlog.CheckReleases(c.Context, log)); err != nil {

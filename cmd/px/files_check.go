@@ -22,7 +22,7 @@ import (
 func takeInventory(c *cli.Context, log roomlog.Log, depth transfer.Depth) (transfer.FileReport, error) {
 	report, err := transfer.CheckFiles(c.Context, log, transfer.Options{Partitions: membership.Partitions}, depth)
 	if err != nil {
-		return report, fmt.Errorf("cannot check all files: %w; see px help s3", err)
+		return report, fmt.Errorf("cannot check all files: %w; see px help storage", err)
 	}
 	return report, nil
 }
@@ -138,7 +138,7 @@ func reconnectFiles(c *cli.Context) error {
 		return cmdline.Usagef("px files reconnect accepts the name of one folder, without the bucket's URL")
 	}
 	if s3Config(c).URL == "" {
-		return cmdline.Usagef("px files reconnect requires --s3-url and credentials for the bucket that had the files; see px help s3")
+		return cmdline.Usagef("px files reconnect requires --s3-url and credentials for the bucket that had the files; see px help storage")
 	}
 	log, err := openForScan(c)
 	if err != nil {

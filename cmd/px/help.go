@@ -18,7 +18,7 @@ func helpCommand() *cli.Command {
 		Name: "help", Usage: "print the help for a command, or a page of the manual",
 		UsageText: "px help [COMMAND | TOPIC | WORD...]\nexample: px help user register\nexample: px help storage | less",
 		Description: "The manual is built into px, and its pages are printed as Markdown. If a topic has the name of a command, " +
-			"add .md to print the manual page instead of the command's help, as in px help web.md. " +
+			"add .md to print the manual page instead of the command's help, as in px help setup.md. " +
 			"For other words, such as tls, px lists the manual's headings that contain them. The topics are:\n" + topicLines(),
 		Action: runHelp,
 	}

@@ -14,7 +14,7 @@ import (
 func pushCommand() *cli.Command {
 	return &cli.Command{
 		Name: "push", Usage: "manage Web Push notifications", UsageText: "px push COMMAND [OPTIONS]\nexample: px push reset",
-		Description: "Enable Web Push with --web-push on every shard. See px help push-notifications.",
+		Description: "Enable Web Push with --web-push on every shard. See px help notifications.",
 		Subcommands: []*cli.Command{{
 			Name: "reset", Usage: "replace the cluster's Web Push key, and drop all subscriptions",
 			UsageText: "px push reset [OPTIONS]\nexample: px push reset",

@@ -17,7 +17,7 @@ import (
 func routerCommand() *cli.Command {
 	return &cli.Command{
 		Name: "router", Usage: "run a router, which directs clients to the shards", UsageText: "px router [OPTIONS]\nexample: px router --listen 127.0.0.1:8080",
-		Description: "See px help networking and px help configuration.",
+		Description: "See px help networking and px help setup.md.",
 		Before:      prepareServer,
 		Flags: append([]cli.Flag{
 			cmdline.StringFlag("name", "", "`NAME` of the router (default: a random name)"),

@@ -80,7 +80,7 @@ func routerAccessFlags() []cli.Flag {
 // pushFlags returns the flags that configure push notifications, which shards send.
 func pushFlags() []cli.Flag {
 	return cmdline.Group("Push notifications",
-		cmdline.BoolFlag("web-push", "let shards send notifications to browsers, through the push services of Apple, Google, Microsoft and Mozilla. Requires --web-url with https. See px help push-notifications."),
+		cmdline.BoolFlag("web-push", "let shards send notifications to browsers, through the push services of Apple, Google, Microsoft and Mozilla. Requires --web-url with https. See px help notifications."),
 		&cli.StringSliceFlag{Name: "web-push-host", Usage: "with --web-push, also allow the push service `HOST`; may be repeated, and accepts networks like --push-host (default: off)", EnvVars: []string{cmdline.EnvName("web-push-host")}},
 		&cli.StringSliceFlag{Name: "push-host", Usage: "let shards send push notifications to the push server `HOST`, such as ntfy.sh; may be repeated. If HOST resolves to a private IP address, also allow its network, as in --push-host 10.0.0.0/8 (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
 		cmdline.FileFlag("push-token-file", "`FILE` with ntfy access tokens; each line has the URL of an ntfy server and the token for that server, such as https://ntfy.sh tk_abc"),

@@ -15,7 +15,7 @@ import (
 func shardCommand() *cli.Command {
 	return &cli.Command{
 		Name: "shard", Usage: "run a shard, which serves rooms", UsageText: "px shard --name NAME [OPTIONS]\nexample: px shard --name s1",
-		Description: "See px help clustering and px help configuration.",
+		Description: "See px help clustering and px help setup.md.",
 		Before:      prepareServer,
 		Flags: append([]cli.Flag{
 			cmdline.StringFlag("name", "", "`NAME` of the shard; use the same name after a restart"),

@@ -29,7 +29,7 @@ func upCommand() *cli.Command {
 			"example: px up --setup --web :443 --web-url https://chat.example.org --acme\n" +
 			"example: px up --machine 10.0.0.1 --peers 10.0.0.1,10.0.0.2,10.0.0.3\nexample: px up --join TOKEN",
 		Description: "With --machine or --join TOKEN, this machine becomes part of a cluster of several machines, which replicate the rooms. In this mode, px up runs one shard by default,\n" +
-			"listens on the machine's address, and opens no client. See px help tutorial, px help clustering and px help configuration.",
+			"listens on the machine's address, and opens no client. See px help tutorial, px help clustering and px help setup.md.",
 		Before: prepareServer,
 		Flags: append([]cli.Flag{
 			&cli.IntFlag{Name: "shards", Value: 3, Usage: "run `N` shards", EnvVars: []string{cmdline.EnvName("shards")}},

@@ -1,5 +1,15 @@
 // Package setting has the table of the settings that apply to a whole room: their values, and the texts that describe
 // them. Validation, records, the audit log and px room derive from it. Package comms documents each key.
+//
+// To add a room setting:
+//  1. Add one row to the table. Name the key in comms/room_settings.go and comms/PROTOCOL.md.
+//  2. Enforce it in shard/room/permissions.go, or in its feature's code.
+//  3. Add its control: an action in client/command/moderation.go, which a slash command and a subcommand in
+//     cmd/px/room_commands.go then use.
+//  4. For the browser, add a control to client/web/templates/settings.html whose data-run names that slash command.
+//     Pass it the current value in client/web/settings.go.
+//
+// An account setting, which the user's personal room stores, needs a row in comms/fact_validation.go instead.
 package setting
 
 import (

@@ -6,6 +6,15 @@
 //     session, because the state may be half changed.
 //
 // Every contained panic is counted and logged. In tests it ends the process, unless Inject has caused it.
+//
+// A panic has these results:
+//   - In an SSH, web, bot or webhook session, that session ends. Its unacknowledged messages are marked as failed, so
+//     that they cannot end the next one.
+//   - The terminal client saves its drafts, or else prints them, and exits.
+//   - A message that cannot be parsed or laid out is displayed as plain text. One that cannot be indexed is not found.
+//   - If scanning JSON panics, encoding/json reads it instead, so that stored bans and roles keep their effect. An
+//     account that cannot be parsed is blocked.
+//   - In a library's own goroutine, the process ends, and its rooms fail over.
 package contain
 
 import (

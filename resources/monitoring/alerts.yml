@@ -1,6 +1,7 @@
 # Prometheus alert rules for px. Scrape the routers of one cluster as one job, named px or px-SOMETHING.
 #
 # The annotation "runbook" links to the section of the manual that explains what to do (px help troubleshooting).
+# A new alert needs such a section, and a test in cmd/test/systemtest that provokes the fault and calls expectAlerts.
 # Severity "critical" means that some or all users cannot chat; "warning" means that they still can.
 #
 # Alerts do not carry the labels "instance" or "boot", or the text of a fault, unless they concern one router. So two

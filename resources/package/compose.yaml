@@ -1,4 +1,4 @@
-# A private server on port 443. See "Docker and Podman" in containers.md.
+# A private server on port 443. See "Docker and Podman" in install.md.
 # Before the first start, run: docker volume create px_backup
 services:
   px:

@@ -6,6 +6,9 @@
 // and chat_formats.go for bodies written for other chats, with slack_discord_blocks.go for their blocks and
 // markup_conversion.go for their markup. ntfy_gotify.go handles ntfy and Gotify. alert_message_plan.go decides which
 // message an alert belongs to, and alert_message_text.go writes that message.
+//
+// To add a format, write a parser and call it from readBody. Add the service's HTTP headers for the delivery ID or the
+// signature to this file, and test cases to formats_test.go.
 package payload
 
 import (

@@ -33,4 +33,9 @@
 // cluster has its own nemeses (MachineNemeses); machines.go starts it.
 //
 // The driver signals only processes that it started, by process ID.
+//
+// Each kind of fault limits how long rooms may pause. A test adds the longest delay that it measures without a fault.
+// To allow for busy machines, it fails only at three times that sum, unless you set PX_FAULT_STRICT=1, as
+// scripts/release-check strict does. TestChosen runs selected faults. PX_FAULT_MINUTES shortens the soak tests in
+// machines_aged_test.go, which also check erasure.
 package faulttest

@@ -2,6 +2,27 @@
 // SDK, so that tests can run them against the current px.
 //
 // The file releases.txt has the number and the commit of each release, oldest first. Shell scripts read it too.
+//
+// # Keeping the compatibility promise
+//
+//   - Go API. Do not add a field that stops an exported struct of client, client/bot or comms from being comparable
+//     with ==. New exports can never be removed, so put server-only code in a subpackage of comms/server.
+//   - Monitoring. If you reword a fault, update its pattern in router/fault_kind.go, which derives the label kind.
+//   - No fallbacks. Add no alias, second wording or code for an unsupported release. Add a renamed flag to
+//     cmd/internal/cmdline/removed_names.go, and its upgrade step to the release notes. roomlog.Process.IsTooOld
+//     decides which nodes are refused.
+//   - Storage. Test every migration, and never change a stored constant, such as the number of a kind of record.
+//
+// These checks enforce the promise:
+//   - Go API: .ci/run api compares with the newest release. testdata/exports.txt lists all exports, so that a new one
+//     shows in review; go test ./cmd/test/released -update rewrites the file.
+//   - Commands, flags and variables: cmd/px/released_test.go, with the newest release's table in cmd/px/testdata.
+//   - Stored data: release_test.go and release_data_test.go in cmd/test/systemtest, with a directory for each release
+//     in its testdata.
+//   - Rolling upgrade: cmd/test/faulttest/upgrade_test.go.
+//
+// The checks build earlier releases from the Git history, so they fail in a shallow clone. The builds are cached in
+// px-releases, under ~/.cache on Linux, which you can delete.
 package released
 
 import (

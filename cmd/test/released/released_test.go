@@ -120,19 +120,20 @@ func typeName(typ ast.Expr) string {
 	return ""
 }
 
-func TestManualListsEveryRelease(t *testing.T) {
-	for _, r := range All() {
-		for name, want := range map[string]string{
-			"upgrading.md":     "| " + r.Number + " | " + r.Commit + " |\n",
-			"release-notes.md": "## Upgrading from " + r.Number + "\n",
-		} {
-			page, err := os.ReadFile(filepath.Join(root, "resources", "docs", name))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !strings.Contains(string(page), want) {
-				t.Errorf("%s lacks %q", name, want)
-			}
+func TestReleaseNotesCoverEveryRelease(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(root, "resources", "docs", "release-notes.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	releases := All()
+	newest := releases[len(releases)-1]
+	wanted := []string{"## Upgrading from " + newest.Number + "\n", newest.Number + " (commit " + newest.Commit + ")"}
+	for _, r := range releases[:len(releases)-1] {
+		wanted = append(wanted, "\n| "+r.Number+" | ")
+	}
+	for _, want := range wanted {
+		if !strings.Contains(string(page), want) {
+			t.Errorf("the release notes lack %q", want)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func readManual(t *testing.T, name string) string {
 func TestAlertsMatchTroubleshootingPage(t *testing.T) {
 	t.Parallel()
 	alerts, page := alertRunbooks(t), readManual(t, "troubleshooting.md")
-	for _, name := range alertName.FindAllString(page+readManual(t, "clustering.md")+readManual(t, "push-notifications.md"), -1) {
+	for _, name := range alertName.FindAllString(page+readManual(t, "clustering.md")+readManual(t, "notifications.md"), -1) {
 		if _, exists := alerts[name]; !exists {
 			t.Errorf("the manual names %s, which is not an alert", name)
 		}

@@ -41,9 +41,9 @@ var manualExamples = map[string]manualExample{
 		before: map[int]string{0: "px send --room general 'keep this'"},
 		check:  "grep -c 'keep this' rooms.jsonl && test -s rooms.jsonl.secret",
 	},
-	"clustering":    {user: hostOwner, ownHost: true, check: "px machine token | grep pxjoin_"},
-	"configuration": {user: hostMember},
-	"join": {
+	"clients":    {user: hostMember, ownHost: true, before: map[int]string{0: startOwnUp}},
+	"clustering": {user: hostOwner, ownHost: true, check: "px machine token | grep pxjoin_"},
+	"guide": {
 		user: hostOwner, ownHost: true,
 		replace: []string{"'https://chat.example.org/#invite=CODE'", `--user ada "$(cat link)"`}, // The form suggests no name.
 		before:  map[int]string{0: startOwnUp + " --web 127.0.0.1:8000\npx invite 2>&1 | grep -o 'http[^ ]*#invite=[a-z0-9-]*' > link"},
@@ -62,14 +62,14 @@ var manualExamples = map[string]manualExample{
 	},
 	"networking": {user: hostOwner, ownHost: true, needs: "curl", check: checkWebPage},
 	// No certificate authority is reachable here, so this shows only that the gateway starts.
-	"push-notifications": {user: hostOwner, ownHost: true},
+	"notifications": {user: hostOwner, ownHost: true},
+	"operations":    {user: hostMember},
 	"security": {
 		user: hostOwner, ownHost: true,
 		before: map[int]string{0: startOwnUp + "\ncp /var/lib/px/secret old"},
 		check:  "! cmp old /var/lib/px/secret && px send --room general hello",
 	},
-	"storage":  {user: hostOwner, check: "until px audit | grep 'in #general'; do sleep 0.1; done"},
-	"terminal": {user: hostMember, ownHost: true, before: map[int]string{0: startOwnUp}},
+	"storage": {user: hostOwner, check: "until px audit | grep 'in #general'; do sleep 0.1; done"},
 	"troubleshooting": {
 		user: hostOwner, needs: "sqlite3",
 		replace: []string{"DIR", "/var/lib/px"},
@@ -83,29 +83,20 @@ var manualExamples = map[string]manualExample{
 	"benchmarks":   {exempt: "its commands measure for minutes on an idle host"},
 	"bots":         {exempt: "TestLongManualBotsDoTheirTask runs its bots"},
 	"commands":     {exempt: "it is generated from the help, whose examples TestDocumentedCommandLinesParse covers"},
-	"containers":   {exempt: "scripts/container runs the image, and TestLongChartFirstStart the chart's commands"},
 	"contributing": {exempt: "its first example runs the tests"},
-	"install":      {exempt: "its first example builds px, as TestMain does; scripts/setup installs the package"},
-	"nats":         {exempt: "scripts/three-machines runs this setup"},
+	"install":      {exempt: "scripts/setup installs the package, scripts/container runs the image, and TestLongChartFirstStart the chart"},
 	"repair":       {exempt: "it requires three machines, one of them lost; the fault tests replace a machine"},
-	"s3":           {exempt: "its first example requires a bucket; the tests of px files move start one"},
 	"setup":        {exempt: "scripts/setup runs it under systemd"},
 	"sso":          {exempt: "its first example requires an OIDC provider and systemd"},
-	"tutorial":     {exempt: "its first example is the README's scenario, which TestReadmeScenario runs"},
+	"tutorial":     {exempt: "TestTutorialScenario runs it"},
 
-	"architecture":   {exempt: noCommands},
 	"chatting":       {exempt: noCommands},
-	"guide":          {exempt: noCommands},
 	"limits":         {exempt: noCommands},
-	"notifications":  {exempt: noCommands},
-	"scheduling":     {exempt: noCommands},
-	"waiting":        {exempt: noCommands},
 	"metrics":        {exempt: noCommands},
 	"protocol":       {exempt: noCommands},
 	"release-notes":  {exempt: noCommands},
 	"slash-commands": {exempt: noCommands},
 	"upgrading":      {exempt: noCommands},
-	"web":            {exempt: noCommands},
 }
 
 func TestEveryPageOfTheManualHasAnExampleRow(t *testing.T) {

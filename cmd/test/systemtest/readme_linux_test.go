@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
-// readmeScenario runs the shell blocks of the README's scenario, and compares terminals with its text blocks.
+// readmeScenario runs the shell blocks of a section of the README or the tutorial, and compares terminals with its text blocks.
 type readmeScenario struct {
 	t      *testing.T
 	host   *manualHost
@@ -22,8 +22,21 @@ type readmeScenario struct {
 func TestReadmeScenario(t *testing.T) {
 	testlevel.System(t)
 	t.Parallel()
-	s := newReadmeScenario(t)
+	s := newReadmeScenario(t, "README.md", "Watch rooms rebalance")
 	s.next("text") // the diagram
+
+	ada := s.runAll()
+	ada.seeText("on s2")
+	s.runAll()
+	s.expect(ada)
+	s.expectEnd()
+}
+
+// TestTutorialScenario does the same for the tutorial's first cluster.
+func TestTutorialScenario(t *testing.T) {
+	testlevel.System(t)
+	t.Parallel()
+	s := newReadmeScenario(t, "resources/docs/tutorial.md", "Your first cluster")
 
 	ada := s.runAll()
 	s.expect(ada)
@@ -39,9 +52,7 @@ func TestReadmeScenario(t *testing.T) {
 
 	s.expect(s.runAll()) // the file
 	s.expect(s.runAll()) // the relay
-	if len(s.blocks) > 0 {
-		t.Errorf("the test does not cover these blocks: %q", s.blocks)
-	}
+	s.expectEnd()
 	s.host.run(t, hostOwner, "./px status").seeText("OWNED  ROOMS IN USE  SESSIONS")
 
 	// The relay that bob has used must not become the server of ada, whose key is for the first router.
@@ -51,7 +62,7 @@ func TestReadmeScenario(t *testing.T) {
 	s.host.run(t, hostOwner, "./px client --user ada").see(header, func(screen string) bool { return showsOutput(screen, header) })
 }
 
-func newReadmeScenario(t *testing.T) *readmeScenario {
+func newReadmeScenario(t *testing.T, page, heading string) *readmeScenario {
 	read := func(name string) string {
 		text, err := os.ReadFile(filepath.Join(root, name))
 		if err != nil {
@@ -59,7 +70,7 @@ func newReadmeScenario(t *testing.T) *readmeScenario {
 		}
 		return string(text)
 	}
-	_, section, _ := strings.Cut(read("README.md"), "\n## Watch rooms rebalance\n")
+	_, section, _ := strings.Cut(read(page), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	host := bootManualHost(t)
 	host.write(t, hostOwner+"/LICENSE", read("LICENSE"))
@@ -93,6 +104,14 @@ func (s *readmeScenario) expect(w *pane) {
 	s.t.Helper()
 	want := s.next("text")
 	w.see(want, func(screen string) bool { return showsOutput(screen, want) })
+}
+
+// expectEnd fails if the section has blocks that the test has not used.
+func (s *readmeScenario) expectEnd() {
+	s.t.Helper()
+	if len(s.blocks) > 0 {
+		s.t.Errorf("the test does not cover these blocks: %q", s.blocks)
+	}
 }
 
 // awaitOutput repeats a command until it prints the next block, because the test is faster than gossip.

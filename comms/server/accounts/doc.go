@@ -9,4 +9,8 @@
 //
 // Names are not reused, because a new owner would inherit the previous owner's conversations. The one exception is an
 // account that has left no data, which can be unregistered within its first hour; see Directory.InUse.
+//
+// Accounts only grow: each new device, passkey or single sign-on login, profile change and failing push target stores a
+// record of the whole account, and every node keeps all accounts and invitations in memory. A login with a known device
+// adds nothing. A starting node rejects logins until it has read the room.
 package accounts

@@ -106,7 +106,7 @@ func (t *Tiered) now() time.Time {
 // readClaim returns the text of the claim in a view's folder. A process that has found the folder before knows that
 // its URL is right.
 func (t *Tiered) readClaim(ctx context.Context, v view) (string, error) {
-	const restore = "restore the folder at the provider, or see Missing files in px help s3"
+	const restore = "restore the folder at the provider, or see Missing files in px help storage"
 	claim, err := v.folder.Claim(ctx)
 	if err == nil {
 		t.foundFolder.Store(v.Folder)

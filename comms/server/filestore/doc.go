@@ -9,4 +9,14 @@
 // The Key is a hash of the room, author, message ID and content, so a repeated upload creates no duplicate. For a
 // download, the router first requests the file's message from the shard on behalf of the user, so only users who may read
 // the message get the file.
+//
+// # Requests to S3
+//
+// Each process reads the folder's claim every 15 s. The claim is written every 20 minutes, at a start, and within 15 s
+// of an upload or a deletion. Routers and shards list the folder every 6 hours. Routers also list it for the quota, at
+// most every 15 s, so deletions and other routers' uploads count only after that. A failed deletion is retried for half
+// an hour, and then left to the removal of orphans. A deleted message's file is never served.
+//
+// A clone is unrecognizable only if the original has not written the claim since the cloning. The cluster without the
+// claim can read and upload, but the claim's owner removes those uploads as orphans.
 package filestore

@@ -1,4 +1,4 @@
-# See px help containers.
+# See px help install.
 
 # The public URL, such as https://chat.example.org. Required.
 url: ''
@@ -33,7 +33,7 @@ volumes:
     size: 20Gi
     storageClass: ''
 
-# A bucket for uploaded files, which px uses after px files move s3. See px help s3.
+# A bucket for uploaded files, which px uses after px files move s3. See px help storage.
 s3:
   url: '' # https://HOST/BUCKET[/PREFIX]
   region: ''

@@ -18,7 +18,7 @@ func (o Options) anonymousWarner() func(*nats.Conn) {
 		}
 		once.Do(func() {
 			o.Logger.Warn("the NATS server accepts px without credentials, so any host that can reach it can read and delete all messages: "+
-				"require authentication for clients and routes, as px help nats describes", "addr", Redacted(nc.ConnectedUrl()))
+				"require authentication for clients and routes, as px help clustering describes", "addr", Redacted(nc.ConnectedUrl()))
 		})
 	}
 }

@@ -50,7 +50,7 @@ func TestCheckReplicas(t *testing.T) {
 	}
 }
 
-// systemAccountConf is the system account configuration from resources/docs/nats.md.
+// systemAccountConf is the system account configuration from resources/docs/clustering.md.
 const systemAccountConf = `accounts { $SYS { users: [{ user: admin, password: "PASSWORD" }] } }`
 
 // requestAsAdmin sends a request as the system user. It retries until there is a response, because servers drop such
@@ -178,7 +178,7 @@ func TestLongDeadReplicaIsMissedAfterAnElection(t *testing.T) {
 	}
 }
 
-// TestLongEraseSucceedsAfterReplicaIsReplaced follows the procedure in resources/docs/nats.md.
+// TestLongEraseSucceedsAfterReplicaIsReplaced follows the procedure in resources/docs/clustering.md.
 func TestLongEraseSucceedsAfterReplicaIsReplaced(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()

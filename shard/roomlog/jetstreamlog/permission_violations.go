@@ -57,5 +57,5 @@ func explainDenial(ctx context.Context, err error) error {
 	if !errors.Is(cause, nats.ErrPermissionViolation) {
 		return err
 	}
-	return fmt.Errorf("%w: grant the NATS user the permissions listed in px help nats; if its inbox is private, set --nats-inbox-prefix", cause)
+	return fmt.Errorf("%w: grant the NATS user the permissions listed in px help clustering; if its inbox is private, set --nats-inbox-prefix", cause)
 }

@@ -106,7 +106,7 @@ func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 		l := mustOpen(t, Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 9})
 		var err error
 		retryIfStalled(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
-		if (err != nil) != (says != "") || err != nil && (!strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), "px help nats")) {
+		if (err != nil) != (says != "") || err != nil && (!strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), "px help clustering")) {
 			t.Errorf("may publish %s: %v; want %q", publish, err, says)
 		}
 		if says == "" {
@@ -118,7 +118,7 @@ func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 	}
 }
 
-// minimalPermissions holds the permissions that resources/docs/nats.md lists, for a cluster named px.
+// minimalPermissions holds the permissions that resources/docs/clustering.md lists, for a cluster named px.
 const minimalPermissions = `permissions {
 	publish: ["px.>", "px-roll.>", "$JS.API.STREAM.INFO.*", "$JS.API.STREAM.CREATE.*", "$JS.API.STREAM.UPDATE.*",
 	          "$JS.API.STREAM.PURGE.*", "$JS.API.STREAM.MSG.GET.*", "$JS.API.STREAM.MSG.DELETE.*", "$JS.API.DIRECT.GET.*"]
@@ -162,7 +162,7 @@ func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 		l = openWithout(t, `"$JS.API.`+c.right+`.*"`)
 		var err error
 		retryIfStalled(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
-		if (err != nil) != c.needs || c.needs && (!strings.Contains(err.Error(), c.right) || !strings.Contains(err.Error(), "px help nats")) {
+		if (err != nil) != c.needs || c.needs && (!strings.Contains(err.Error(), c.right) || !strings.Contains(err.Error(), "px help clustering")) {
 			t.Errorf("without %s: %v", c.right, err)
 		}
 	}
@@ -205,7 +205,7 @@ func TestSetVersionReportsMissingUpdatePermission(t *testing.T) {
 	l := openWithout(t, `"$JS.API.STREAM.UPDATE.*"`)
 	var err error
 	retryIfStalled(openTimeout, func() { err = l.SetVersion(t.Context(), roomlog.NewestVersion) })
-	if err == nil || !strings.Contains(err.Error(), "STREAM.UPDATE") || !strings.Contains(err.Error(), "px help nats") {
+	if err == nil || !strings.Contains(err.Error(), "STREAM.UPDATE") || !strings.Contains(err.Error(), "px help clustering") {
 		t.Errorf("got %v", err)
 	}
 }

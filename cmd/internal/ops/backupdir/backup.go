@@ -12,6 +12,10 @@
 //	cluster-ID/            all of the above, for a cluster that has found another one's exports; see clusters.go
 //
 // If the disk is too small, the newest export has priority over the uploaded files, and those over older exports.
+//
+// Each night, a thirtieth of the copied files is verified. A deleted file's copy is removed after a week, provided that
+// no remaining export can refer to it. An empty file replicated-ID makes px reject a copy of the data directory from
+// before the cluster grew. An export without accounts and messages is restored only if there is no other.
 package backupdir
 
 import (

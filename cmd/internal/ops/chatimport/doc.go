@@ -11,4 +11,17 @@
 // The import keeps no state of its own. Message IDs derive from the source's IDs, and the accounts room records which
 // account and rooms each user and channel became (origins.go). Each append holds whole messages. Resuming after a crash
 // and adding a later export are therefore the same operation: store what is missing.
+//
+// # Conversions
+//
+//   - If several Mattermost teams have a channel with the same name, its rooms start with the team's name. A webhook's
+//     posts belong to the user who created the webhook, and start with the webhook's name.
+//   - A name without any of a-z, 0-9 and hyphens is replaced with the source ID, and a name that is taken gets a
+//     number.
+//   - Slack's files that another program has put in __uploads or attachments need no download. The token in a file's
+//     link is never stored or printed.
+//   - A reply whose first message is missing becomes a plain message, and a forwarded message a quotation. A link to a
+//     Slack message becomes a link such as #general/1234, unless that message is not imported or is in another private
+//     room.
+//   - A user's room list gets at most 900 rooms, starting with the most recently active.
 package chatimport

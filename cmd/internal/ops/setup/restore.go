@@ -96,7 +96,7 @@ func (p *planner) portableSettings() Config {
 	original := p.config.with(p.Backup.config)
 	if p.Backup.config == nil {
 		p.say("the backup has no configuration. If the server had other settings, "+
-			"such as --webhook-listen or single sign-on, add them to %s; see px help configuration", ConfigFile)
+			"such as --webhook-listen or single sign-on, add them to %s; see px help setup.md", ConfigFile)
 		return original
 	}
 	saved := original.clone()

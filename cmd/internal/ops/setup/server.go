@@ -176,7 +176,7 @@ func (p *planner) addMachineSettings() error {
 		return cmdline.Usagef("--machine %q: %s", text, err)
 	}
 	if p.config.NodeFlag("store") != "" {
-		return cmdline.Usagef("--machine cannot be used with the --store of %s; see px help nats", ConfigFile)
+		return cmdline.Usagef("--machine cannot be used with the --store of %s; see px help clustering", ConfigFile)
 	}
 	known, _ := machine.ParseAddr(p.config.Flag("up", "machine")) // empty if the file has none
 	if p.Machine != nil {
