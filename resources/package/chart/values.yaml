@@ -1,4 +1,7 @@
 # See px help install.
+#
+# As a subchart, this chart supports "condition: px.enabled". Its objects are named after the Helm release, so the parent
+# chart's Service and Ingress require other names.
 
 # The public URL, such as https://chat.example.org. Required.
 url: ''
