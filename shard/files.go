@@ -265,6 +265,7 @@ func sweepFiles(ctx context.Context, log roomlog.Log, grace time.Duration, remov
 }
 
 // sweepRoom deletes those of a room's files that no message refers to and that are older than grace.
+// If any part of the room is unreadable, the room keeps all its files.
 func sweepRoom(ctx context.Context, log roomlog.Log, name string, keys []filestore.Key, grace time.Duration, remove deleteFunc) error {
 	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
 	defer cancel()

@@ -133,6 +133,7 @@ func checkMounted(dir string) error {
 }
 
 // removeWorldPermissions removes other users' permissions on a directory, which mkdir grants by default.
+// The group keeps its permissions, so that an operator can give backup tools access.
 func removeWorldPermissions(dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil || info.Mode().Perm()&0o007 == 0 || runtime.GOOS == "windows" { // on Windows, modes do not control access
