@@ -123,7 +123,7 @@ func (s *Session) WhyGuest() (why error) {
 	return why
 }
 
-// HasNames reports whether the cluster supports accounts, which it always does from release 0.13.0 on.
+// HasNames reports whether the cluster supports accounts. Every cluster of this release does.
 func (s *Session) HasNames() (has bool) {
 	s.inspect(func() { has = s.hasAccounts })
 	return has

@@ -157,7 +157,7 @@ type History struct {
 
 // SearchRoom requests the newest messages and topics of a room that contain Text, as matched by Finder. The room need
 // not be joined. The response is SearchPage, Redirect or Error (CodeNotReady with a retry delay while the shard is
-// busy with other searches). If Words is set, it replaces Text, except on servers that predate word search.
+// busy with other searches). If Words is set, it replaces Text, which must still pass CheckSearchText.
 type SearchRoom struct {
 	Room   string `json:"r"`
 	Text   string `json:"c"`                // text to search for; must pass CheckSearchText

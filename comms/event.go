@@ -61,7 +61,7 @@ type UserJoinedRoom struct {
 	// ReadOnlyNamesAt has the byte offsets of the usernames in ReadOnly, separated by spaces.
 	ReadOnlyNamesAt string `json:"read_only_names_at,omitempty"`
 
-	// Slow is the interval of slow mode in milliseconds, unless the user is exempt. It is 0 before 0.11.0.
+	// Slow is the interval of slow mode in milliseconds, or 0 if slow mode is off or the user is exempt.
 	Slow int64 `json:"slow,omitempty"`
 
 	Shard string `json:"shard,omitempty"` // name of the room's shard, also if a router relayed the join

@@ -32,8 +32,8 @@ func unquotedAtNames(text string) []string {
 	return textformat.AtNames(text)
 }
 
-// checkHere rejects a message that would notify a room without showing why. It accepts a quoted @here, for which
-// older clients set the field; the shard stores such a message without the field.
+// checkHere rejects a message that would notify a room without showing why. It accepts the field with a quoted
+// @here; the shard stores such a message without the field.
 func checkHere(m SendMessage) error {
 	if m.Here && !Mentions(m.Content, "@here") && !MentionsHere(m.Content) {
 		return errorf(CodeBadField, `a message that sets the field "here" must contain @here in its text`)

@@ -18,7 +18,7 @@ const (
 	// FactSeen holds the messages that were displayed although they are after their room's position in FactRead, such as
 	// the replies of a thread. Its value has the format of Marks.String.
 	FactSeen = "seen"
-	// FactThreadsSince holds the value of ListUnread.ThreadsSince. The user's first client that knows the key sets it.
+	// FactThreadsSince holds the value of ListUnread.ThreadsSince. If it is missing, a client sets it.
 	FactThreadsSince = "threads-since"
 )
 

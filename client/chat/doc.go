@@ -104,7 +104,8 @@
 //
 //   - Text goes to the room that the user chose last. If that room does not open, nothing is sent.
 //   - A line with two readings, such as "/edit 3 apples", asks. So do /join, /dm #ROOM and /share if the name fits
-//     several rooms. Other commands and scripts prefer a room's name to another room's title.
+//     several rooms. Other commands and scripts prefer a room's name to another room's title. After a change of
+//     title, a running client also checks the previous title.
 //   - A user's messages in a room keep their order. Deletions, reactions and moderation can overtake them, and
 //     archiving and leaving wait for them. A ban from a private room takes effect before later text is sent there.
 //   - In slow mode, up to three messages can wait. If the user leaves or quits, the shard posts them, unless it crashes
@@ -115,6 +116,8 @@
 //     minutes for /purge), they are listed as not confirmed.
 //   - A message is read once its last line has been displayed; one that addresses the user also requires its first
 //     line. A message for the user that arrives on an idle screen stays marked on the other devices.
+//   - A command whose target message is deleted while the user types is rejected. An unknown or malformed command stays
+//     in the input, and the lines that wait behind an unknown one are not sent.
 //   - In a poll with a link or code, or with spaces around one |, every | needs spaces around it. If the text itself
 //     contains a |, line breaks separate the answers.
 package chat

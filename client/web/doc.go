@@ -50,6 +50,7 @@
 //     for 2 s, another tab sends them. The text of a /dm line keeps its order only within its tab.
 //   - A draft's text and files are sent together, and later messages in that room wait for the upload. A photo above
 //     the size limit is attached as a JPEG copy of at most 4,096 pixels on each side, without metadata.
+//   - Tabs share drafts and unsent messages, but only the tab in which the user attached a file can send that file.
 //   - Pasted rich text keeps its formatting, unless that would change the words, lines or columns of the plain text.
 //   - A key that chooses from a list that is still loading waits, and the next keys queue behind it.
 //   - A dialog stays open, with what the user has entered, until the server has accepted it. It asks before it discards
