@@ -34,6 +34,6 @@
 //  2. With NATS, set recordStreams in shard/roomlog/jetstreamlog/stream_setup.go to more than Partitions / 50, because a
 //     stream accepts only 50 concurrent writes. Do not set it below its default of 8.
 //
-// More than 16 partitions per shard hardly improve the balance (see resources/docs/benchmarks.md), and add load on
-// storage: each partition in use causes one read every 4 s, and one write with fsync whenever it moves.
+// More than 16 partitions per shard hardly improve the balance (see TestPartitionCountsOfAThousandShards), and add load
+// on storage: each partition in use causes one read every 4 s, and one write with fsync whenever it moves.
 package membership

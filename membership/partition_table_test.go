@@ -106,7 +106,7 @@ func TestLookupsAllocateNothing(t *testing.T) {
 }
 
 // TestPartitionCountsOfAThousandShards logs the figures behind the recommendation of 16 partitions per shard in
-// resources/docs/benchmarks.md. For several partition counts, it shows the load of the fullest of 1,000 shards
+// doc.go. For several partition counts, it shows the load of the fullest of 1,000 shards
 // and how many partitions a join moves.
 func TestPartitionCountsOfAThousandShards(t *testing.T) {
 	testPartitionCountsOfAThousandShards(t, 16381)

@@ -24,7 +24,7 @@ const (
 	// effect everywhere within twice this time.
 	accountsInterval = time.Second / 2
 	// snapshotAfter is the number of account changes between two snapshots. It limits how many a starting node must
-	// read from storage.
+	// read from storage. The snapshot, the file "names", is only a cache, and is safe to delete.
 	snapshotAfter = 1000
 )
 

@@ -125,7 +125,7 @@ func simulateLarge(t *testing.T, f func(*largeCluster)) {
 	})
 }
 
-// TestLargeCluster prints the simulated figures behind "Large clusters" in resources/docs/benchmarks.md, for
+// TestLargeCluster prints the simulated figures behind the estimates for large clusters below, for
 // PX_SIM_PEOPLE users (default 2,000). Below, a number in parentheses is one of these commands, and * marks a calculated figure.
 //
 //  1. PX_SIM_MEMBERS=50 go test ./cmd/internal/app -run LargeCluster -v -timeout 0, and the same with 200
@@ -170,6 +170,7 @@ func simulateLarge(t *testing.T, f func(*largeCluster)) {
 // The costs that grow with those users are:
 //   - Idle users. Six million connections, each pinged every 30 s, make 200,000 pings per second. Routers sign 4,200
 //     tickets per second, because each is renewed every 4 minutes.
+//   - Routers. Given the open file limit, a million users require two, or three to survive a failure.
 //   - Router failure. Rooms keep working. Each login gets a list of 500 rooms (25 kB), so each remaining router sends up
 //     to 100 MB per second.
 //   - Shard failure. A partition has about 18,000 users, whose connections the new shard accepts in 4 to 5 s. Until the

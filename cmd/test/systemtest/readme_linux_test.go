@@ -132,8 +132,8 @@ func showsOutput(screen, want string) bool {
 	return regexp.MustCompile(strings.ReplaceAll(pattern, "…", ".*")).MatchString(squeeze(screen))
 }
 
-// checkRebalance compares the output of px where before and after s3 has joined with the bounds that benchmarks.md
-// states under "Partition placement".
+// checkRebalance compares the output of px where before and after s3 has joined with the worst results of
+// TestLongJoinsAndLeavesMoveFewPartitions in package membership.
 func checkRebalance(t *testing.T, before, after string) {
 	const maxMovedBetweenOthers, maxLoad = 0.037, 1.30
 	was, _ := parsePlacement(before)
