@@ -154,6 +154,7 @@ func (c *choices) fillNewLine(r *room, used map[string]bool) {
 			return !used[name] && (name != groupTitle || from.Access == source.Public)
 		})
 		used[l.Name] = true
+		l.Action.Undecided = c.channelDoubt() != ""
 	}
 }
 
@@ -227,7 +228,7 @@ func (c *choices) chooseNamedRoom(r *room, salt string) {
 	case l.Action.Verb == plan.Private && !c.canOwn(r.owner) && len(r.earlier) == 0:
 		ask(l, "the owner %s is not the px name of an active user: set the action to private:OWNER", r.owner)
 	case l.Action.Undecided:
-		l.Note = "set the action to import, public, private:OWNER or skip"
+		l.Note = cmp.Or(c.channelDoubt(), "set the action to import, public, private:OWNER or skip")
 	}
 }
 

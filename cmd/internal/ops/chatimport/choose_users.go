@@ -23,6 +23,7 @@ type choices struct {
 	plan    *plan.Plan
 
 	firstIDs    firstIDs          // nil if the source's IDs never change
+	unmatched   []*plan.Line      // see firstIDs.unmatched
 	users       map[string]*user  // by source ID
 	newUsers    []*user           // those that no earlier import has stored
 	publicRooms map[string]string // room names by source ID
@@ -186,6 +187,7 @@ func (c *choices) chooseUser(from *source.User, used map[string]bool) error {
 		if from.Inactive != "" {
 			l.Action.Verb = plan.Block
 		}
+		l.Action.Undecided = c.userDoubt(from) != ""
 	}
 	u.name = l.Name
 	switch {
@@ -223,7 +225,7 @@ func (c *choices) checkNewAccounts() map[string]*user {
 		default:
 			created[accounts.Fold(u.name)] = u
 			if u.line.Action.Undecided {
-				u.line.Note = "set the action to import, or to block for a user who must not log in"
+				u.line.Note = cmp.Or(c.userDoubt(u.from), "set the action to import, or to block for a user who must not log in")
 			}
 		}
 	}

@@ -48,7 +48,11 @@ func (i *Import) findFirstIDs(ctx context.Context, p *plan.Plan) (firstIDs, erro
 	byEmail := map[string][]string{}
 	for id, u := range i.export.Users {
 		byEmail[strings.ToLower(u.Email)] = append(byEmail[strings.ToLower(u.Email)], id)
-		scores[match{subject{plan.User, id}, id}] += sameName
+		first := id
+		for n := 2; hasOtherEmail(p, first, u); n++ {
+			first = fmt.Sprint(id, "--", n)
+		}
+		scores[match{subject{plan.User, id}, first}] += sameName
 	}
 	for _, l := range p.Lines {
 		if isEscaped := strings.Contains(l.ID, "%"); l.Kind == plan.User && l.Email != "" && !isEscaped {
@@ -63,6 +67,42 @@ func (i *Import) findFirstIDs(ctx context.Context, p *plan.Plan) (firstIDs, erro
 		}
 	}
 	return assignFirstIDs(i.export, scores), nil
+}
+
+// hasOtherEmail reports whether the plan's line for a first ID has another email address than the user.
+func hasOtherEmail(p *plan.Plan, first string, u *source.User) bool {
+	l := p.Find(plan.User, first)
+	return l != nil && l.Email != "" && u.Email != "" && !strings.EqualFold(l.Email, u.Email)
+}
+
+// unmatched returns the plan's lines that belong to no subject of the export. A new subject may be one of them under
+// another name or address, which only the operator can tell.
+func (f firstIDs) unmatched(p *plan.Plan) []*plan.Line {
+	isMatched := map[*plan.Line]bool{}
+	for s, first := range f {
+		isMatched[p.Find(s.kind, first)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(p.Lines), func(l *plan.Line) bool { return isMatched[l] })
+}
+
+// userDoubt returns the question about a new user who has the name of an unmatched line, or "".
+func (c *choices) userDoubt(u *source.User) string {
+	old := c.plan.Find(plan.User, u.ID)
+	if !slices.Contains(c.unmatched, old) {
+		return ""
+	}
+	return fmt.Sprintf("user:%s had the address %s: for the same user, set the px name to %s and the action to merge; "+
+		"otherwise set the action to import", old.ID, old.Email, old.Name)
+}
+
+// channelDoubt returns the question about each new channel if a skipped one is unmatched, or "".
+func (c *choices) channelDoubt() string {
+	for _, old := range c.unmatched {
+		if old.Kind == plan.Channel && old.Action.Verb == plan.Skip && old.Name != "" {
+			return "the skipped channel:" + old.ID + " is gone, and may now be this one: set the action to skip or import"
+		}
+	}
+	return ""
 }
 
 // assignFirstIDs accepts the best matches first, so that no two subjects share a first ID.

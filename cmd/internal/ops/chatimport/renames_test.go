@@ -99,6 +99,34 @@ func TestNewcomersDoNotInheritFormerMattermostNames(t *testing.T) {
 	expect(t, dump(t, log), "ada+cal-2\n  1 cal-2: hello", "board-2\n", "archived=yes", "cal-2: new here", "cal-2: all")
 }
 
+func TestUncertainMattermostRenamesRequireAChoice(t *testing.T) {
+	const first = firstExport + `{"type": "direct_post", "direct_post": {"channel_members": ["ada", "quiet"], "user": "ada", "message": "hi", "create_at": 1600000005000}}
+`
+	newAddress := strings.Replace(first, "4@example.org", "new@example.org", 1)
+	const oldAddress = "user:quiet,quiet,import,4@example.org\n"
+	for name, c := range map[string]struct{ plan, export, question, answer string }{
+		"another address": {oldAddress, newAddress, "user:quiet had the address", "user:quiet--2,quiet,merge,new@example.org\n"},
+		"a skipped channel is gone": {
+			"channel:acme/hr,hr,skip\n", first + `{"type": "channel", "channel": {"team": "acme", "name": "people", "type": "O"}}`,
+			"channel:acme/hr is gone", "channel:acme/people,people,skip\n",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			log := newLog(t)
+			mattermostJob(t, "", first).mustRun(t, log)
+			want := dump(t, log)
+			s, err := mattermostJob(t, c.plan, c.export).run(t, log)
+			if err != nil || len(s.Questions) != 1 || !strings.Contains(fmt.Sprint(s.Questions), c.question) {
+				t.Fatalf("got %+v and %v, want a question with %q", s, err, c.question)
+			}
+			mattermostJob(t, c.plan+c.answer, c.export).mustRun(t, log)
+			if got := dump(t, log); got != want {
+				t.Errorf("after the answer, got\n%s\nwant\n%s", got, want)
+			}
+		})
+	}
+}
+
 func TestSlackBotNameMayHaveSpaces(t *testing.T) {
 	log := newLog(t)
 	posts := sourcetest.Export{"general/2020-09-20.json": `[{"username": "Build Bot", "ts": "1600600000.000000", "text": "done"}]`}
