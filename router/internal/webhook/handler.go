@@ -67,6 +67,7 @@ type Handler struct {
 	mu         contain.Mutex
 	quotas     map[string]*userQuota    // by user name; entries are never removed
 	deliveries map[string]*delivery     // deliveries that may be retried, by the key from Handler.deliver
+	newest     map[string]*delivery     // the last delivery whose sender repeats requests, by webhook key; never removed
 	trackers   map[string]*alertTracker // by webhook key
 }
 
@@ -77,6 +78,7 @@ func New(ctx context.Context, opts Options) *Handler {
 		requests: semaphore.NewWeighted(maxRequests), slow: semaphore.NewWeighted(maxSlow),
 		unauthenticated: semaphore.NewWeighted(maxUnauthenticated), parsing: semaphore.NewWeighted(maxParsing),
 		quotas: map[string]*userQuota{}, deliveries: map[string]*delivery{}, trackers: map[string]*alertTracker{},
+		newest: map[string]*delivery{},
 	}
 }
 

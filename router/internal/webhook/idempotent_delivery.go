@@ -48,8 +48,15 @@ func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhoo
 		}
 		d = &delivery{done: make(chan struct{})}
 		h.deliveries[key] = d
+		var previous *delivery
+		if n.Repeats { // repeatableID must find the sender's previous message in the room.
+			previous, h.newest[from.key] = h.newest[from.key], d
+		}
 		h.Go(func() {
 			defer from.unstored.Release(slots)
+			if previous != nil {
+				<-previous.done
+			}
 			h.store(d, key, from, n)
 		})
 	}

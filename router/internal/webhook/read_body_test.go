@@ -34,8 +34,9 @@ type recorder struct {
 	token   string
 	stalled chan struct{} // if not nil, Say blocks until it is closed
 
-	mu    sync.Mutex
-	texts []string
+	mu      sync.Mutex
+	texts   []string
+	records []comms.Record // without their content
 }
 
 func newRecorder(t *testing.T) *recorder {
@@ -51,13 +52,22 @@ func newRecorder(t *testing.T) *recorder {
 	return r
 }
 
-func (r *recorder) Say(_ context.Context, _ comms.Person, p client.Pending, _ bool) error {
+func (r *recorder) History(context.Context, comms.History) (comms.HistoryPage, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return comms.HistoryPage{Records: slices.Clone(r.records)}, nil
+}
+
+func (r *recorder) Say(_ context.Context, who comms.Person, p client.Pending, _ bool) error {
 	if r.stalled != nil {
 		<-r.stalled
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.texts = append(r.texts, p.Content)
+	if !slices.ContainsFunc(r.records, func(stored comms.Record) bool { return stored.ID == p.ID }) {
+		record := comms.Record{Seq: uint64(len(r.records) + 1), User: who.User, ID: p.ID, Time: time.Now().UnixMilli()}
+		r.texts, r.records = append(r.texts, p.Content), append(r.records, record)
+	}
 	return parts.Check(p.Content)
 }
 
@@ -183,6 +193,23 @@ func TestRetryWithAnotherTitleIsAnotherMessage(t *testing.T) {
 		synctest.Wait()
 		if got := r.take(); len(got) != 2 {
 			t.Errorf("got %q, want two messages", got)
+		}
+	})
+}
+
+// TestRepeatWaitsForTheRequestBeforeIt covers "down", "up" and "down" while the room is slow to store "up".
+func TestRepeatWaitsForTheRequestBeforeIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRecorder(t)
+		send := func(text string) { r.send("POST", "/TOKEN", "User-Agent: healthchecks.io", strings.NewReader(text)) }
+		send("down")
+		r.stalled = make(chan struct{})
+		send("up")
+		send("down")
+		close(r.stalled)
+		synctest.Wait()
+		if got, want := r.take(), []string{"down", "up", "down"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	})
 }
