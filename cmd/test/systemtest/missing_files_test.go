@@ -220,8 +220,9 @@ func TestAcceptedLossKeepsTheNames(t *testing.T) {
 func TestLongRollbackCausesNoDamageReport(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
+	release := released.Px(t, "fc588de7") // The first build can take longer than the context lasts.
 	d, router, ctx := newLivedIn(t, pxBinary()), freeAddr(t), testContext(t)
-	old, err := launch(t, upCommandOn(released.Px(t, "fc588de7"), d.dir, router))
+	old, err := launch(t, upCommandOn(release, d.dir, router))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -190,6 +190,8 @@ func TestPageDoesNotResumeConversationThatWasLeft(t *testing.T) {
 		c := startBubbleCluster(t)
 		c.furnish([]string{"tea"}, "ada")
 		postAll(t, c.session("bob", nil), "ada+bob", "hello")
+		synctest.Wait() // The shard invites ada, who then leaves.
+		c.must(c.session("ada", nil).SetFact(t.Context(), "@ada", comms.Fact{Key: comms.FactInvited + "ada+bob"}))
 		c.openPage("ada", "ada+bob").quit()
 		if info, _ := c.personalRoom("ada"); info.Facts[comms.FactRoom+"ada+bob"] != "" {
 			t.Errorf("the account has joined the conversation: %v", info.Facts)
