@@ -106,7 +106,7 @@ func (l *lineReader) finishLine() string {
 }
 
 // put writes a character at the cursor. Characters that are invalid in a message become U+FFFD, so that the loss is
-// visible.
+// visible. They overwrite nothing: in UTF-16 without a byte order mark, NUL follows each CR.
 func (l *lineReader) put(r rune, size int) {
 	switch {
 	case r == '\ufeff', r == 0x0e, r == 0x0f: // byte-order marks (also from concatenated files) and character set shifts
@@ -114,7 +114,8 @@ func (l *lineReader) put(r rune, size int) {
 	case r == '\f', r == '\v':
 		r = ' '
 	case r == utf8.RuneError && size == 1, r < 0x20 && r != '\t', r >= 0x7f && r < 0xa0:
-		r = utf8.RuneError
+		l.text = utf8.AppendRune(l.text, utf8.RuneError)
+		return
 	}
 	l.erase()
 	l.text = utf8.AppendRune(l.text, r)

@@ -51,6 +51,7 @@ func TestReadLinesInterpretsControlSequences(t *testing.T) {
 		"progress backwards":             {"at 10%\b\b\b20%\b\b\b100%\n|\b/\b-\b\n", "at 100%|-"},
 		"a state at the right":           {"start\x1b[10G[ ok ]\nstart\r\x1b[9C[ ok ]\n", "start    [ ok ]|start    [ ok ]"},
 		"bold by overstriking":           {"N\bNA\bAM\bME\bE _\bx_\by é\bé\n", "NAME xy é"},
+		"NUL after CR":                   {"o\x00k\x00\r\x00\n", "o�k��"},
 		"bytes that are no text":         {"caf\xe9\n\xff\xfe\xfd!\n\xc3", "caf�|���!|�"},
 		"control characters":             {"a\x00b\a\x7f\u0085c\n", "a�b���c"},
 		"a form feed":                    {"\fpage 2\n", " page 2"},

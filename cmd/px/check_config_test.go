@@ -99,6 +99,7 @@ func TestCheckConfigReadsOptionLines(t *testing.T) {
 		{"router", "ROUTER_OPTION=x", "", "did you mean ROUTER_OPTIONS?"},
 		{"router", "px_retention=90d", "", "px_retention is unknown"},
 		{"router", "PX_RATE_LIMIT=5", "", ""},
+		{"router", "\ufeffPX_RATE_LIMIT=5", "", "byte order mark"},
 	} {
 		os.Unsetenv("PX_RETENSION")
 		var out, warnings strings.Builder

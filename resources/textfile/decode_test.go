@@ -49,6 +49,8 @@ func TestDecodePrefersAMarkThenUTF8ThenTheCharset(t *testing.T) {
 		{"ä", "unknown", "ä"},
 		{"\xe4", "latin1", "ä"},
 		{"o\x00k\x00", "utf-16le", "ok"},
+		{"\x14\x04\x30\x04", "utf-16le", "Да"},
+		{"\x1b$BF|K\\\x1b(B", "iso-2022-jp", "日本"},
 	} {
 		if got, err := Decode([]byte(c.data), c.charset); string(got) != c.want || err != nil {
 			t.Errorf("%q in %s: got %q and %v, want %q", c.data, c.charset, got, err, c.want)
