@@ -23,7 +23,6 @@ type choices struct {
 	plan    *plan.Plan
 
 	firstIDs    firstIDs          // nil if the source's IDs never change
-	unmatched   []*plan.Line      // see firstIDs.unmatched
 	users       map[string]*user  // by source ID
 	newUsers    []*user           // those that no earlier import has stored
 	publicRooms map[string]string // room names by source ID

@@ -71,7 +71,6 @@ func (i *Import) Check(ctx context.Context, log roomlog.Log, p *plan.Plan) (_ *S
 		if i.choices.firstIDs, err = i.findFirstIDs(ctx, p); err != nil {
 			return nil, err
 		}
-		i.choices.unmatched = i.choices.firstIDs.unmatched(p)
 	}
 	i.makesPrivate = i.choices.chooseAccess()
 	if err := i.choices.chooseUsers(i.makesPrivate || i.cluster.accounts.Private()); err != nil {

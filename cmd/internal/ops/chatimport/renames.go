@@ -75,34 +75,30 @@ func hasOtherEmail(p *plan.Plan, first string, u *source.User) bool {
 	return l != nil && l.Email != "" && u.Email != "" && !strings.EqualFold(l.Email, u.Email)
 }
 
-// unmatched returns the plan's lines that belong to no subject of the export. A new subject may be one of them under
-// another name or address, which only the operator can tell.
-func (f firstIDs) unmatched(p *plan.Plan) []*plan.Line {
-	isMatched := map[*plan.Line]bool{}
-	for s, first := range f {
-		isMatched[p.Find(s.kind, first)] = true
-	}
-	return slices.DeleteFunc(slices.Clone(p.Lines), func(l *plan.Line) bool { return isMatched[l] })
-}
-
-// userDoubt returns the question about a new user who has the name of an unmatched line, or "".
+// userDoubt returns the question about a new user who has the name of a user that the export lacks, or "". Only the
+// operator can tell whether the name or the address has changed hands.
 func (c *choices) userDoubt(u *source.User) string {
 	old := c.plan.Find(plan.User, u.ID)
-	if !slices.Contains(c.unmatched, old) {
+	if c.firstIDs == nil || old == nil {
 		return ""
+	}
+	for s, first := range c.firstIDs {
+		if s.kind == plan.User && first == u.ID {
+			return ""
+		}
 	}
 	return fmt.Sprintf("user:%s had the address %s: for the same user, set the px name to %s and the action to merge; "+
 		"otherwise set the action to import", old.ID, old.Email, old.Name)
 }
 
-// channelDoubt returns the question about each new channel if a skipped one is unmatched, or "".
+// channelDoubt returns the question about a new channel, or "". px has no messages by which to recognize a skipped
+// channel, so any new one may be that under another name.
 func (c *choices) channelDoubt() string {
-	for _, old := range c.unmatched {
-		if old.Kind == plan.Channel && old.Action.Verb == plan.Skip && old.Name != "" {
-			return "the skipped channel:" + old.ID + " is gone, and may now be this one: set the action to skip or import"
-		}
+	isSkipped := func(l *plan.Line) bool { return l.Kind == plan.Channel && l.Action.Verb == plan.Skip && l.Name != "" }
+	if c.firstIDs == nil || !slices.ContainsFunc(c.plan.Lines, isSkipped) {
+		return ""
 	}
-	return ""
+	return "this may be a skipped channel that was renamed: set the action to skip or import"
 }
 
 // assignFirstIDs accepts the best matches first, so that no two subjects share a first ID.

@@ -106,9 +106,9 @@ func TestUncertainMattermostRenamesRequireAChoice(t *testing.T) {
 	const oldAddress = "user:quiet,quiet,import,4@example.org\n"
 	for name, c := range map[string]struct{ plan, export, question, answer string }{
 		"another address": {oldAddress, newAddress, "user:quiet had the address", "user:quiet--2,quiet,merge,new@example.org\n"},
-		"a skipped channel is gone": {
+		"a skipped channel": {
 			"channel:acme/hr,hr,skip\n", first + `{"type": "channel", "channel": {"team": "acme", "name": "people", "type": "O"}}`,
-			"channel:acme/hr is gone", "channel:acme/people,people,skip\n",
+			"a skipped channel", "channel:acme/people,people,skip\n",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
