@@ -28,8 +28,11 @@ func Decode(data []byte, charset string) ([]byte, error) {
 	declared, err := htmlindex.Get(charset)
 	// ASCII bytes are no evidence of UTF-8: ISO-2022-JP has only those, and so has some UTF-16.
 	isUTF8 := utf8.Valid(data) && utf8.RuneCount(data) < len(data)
-	if err != nil || declared == encoding.Replacement || declared == unicode.UTF8 || isUTF8 {
+	if err != nil || declared == unicode.UTF8 || isUTF8 {
 		declared = encoding.Nop
+	}
+	if declared == encoding.Replacement { // It stands for charsets such as ISO-2022-KR, and would discard the data.
+		return data, fmt.Errorf("%w, and %s is not supported", ErrNotText, charset)
 	}
 	text, _, _ := transform.Bytes(unicode.BOMOverride(declared.NewDecoder()), data)
 	if declared != encoding.Nop && bytes.ContainsRune(text, utf8.RuneError) { // Decoders write U+FFFD instead of failing.

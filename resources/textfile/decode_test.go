@@ -47,7 +47,6 @@ func TestDecodePrefersAMarkThenUTF8ThenTheCharset(t *testing.T) {
 		{"\xef\xbb\xbfä", "utf-16le", "ä"},
 		{"ä\uFFFD", "latin1", "ä\uFFFD"},
 		{"ä", "unknown", "ä"},
-		{"hello", "iso-2022-kr", "hello"},
 		{"\xe4", "latin1", "ä"},
 		{"o\x00k\x00", "utf-16le", "ok"},
 		{"\x14\x04\x30\x04", "utf-16le", "Да"},

@@ -81,7 +81,7 @@ func toUTF8(data []byte, charset string, isLog bool) (string, error) {
 	case isLog:
 		return escaped, nil
 	}
-	return "", &httpError{http.StatusBadRequest, "the body is not valid " + cmp.Or(charset, "UTF-8") +
+	return "", &httpError{http.StatusBadRequest, "px cannot read the body as " + cmp.Or(charset, "UTF-8") +
 		"; send UTF-8, or declare the charset, as in Content-Type: text/plain; charset=windows-1252"}
 }
 
