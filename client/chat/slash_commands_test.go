@@ -19,9 +19,8 @@ func TestCommandsActOnTheNamedOrActiveRoom(t *testing.T) {
 	a.typed("/where\n")
 	until("told where #tea is", func() bool { return a.hasLocalLine("tea", "#tea is served by ") })
 	for line, want := range map[string]string{"/names go\n": "go", "/names\n": "tea"} {
-		if a.typed(line); a.st.List.Room != want {
-			t.Errorf("%q lists the users of %q, want %q", line, a.st.List.Room, want)
-		}
+		a.typed(line)
+		until("the users of #"+want+" are listed", func() bool { return a.st.List.Room == want })
 	}
 	for _, line := range []string{"/part nowhere\n", "/names #nowhere\n"} {
 		a.typed(line)
