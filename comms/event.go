@@ -198,7 +198,7 @@ type Welcome struct {
 	Own     bool   `json:"own,omitempty"`     // routers only: the client is authenticated as the account
 	Guest   string `json:"guest,omitempty"`   // routers only: why registration failed, leaving the client a guest
 	Names   bool   `json:"names,omitempty"`   // routers only: the cluster supports accounts
-	Release string `json:"release,omitempty"` // the server's Release; empty up to 0.12.0
+	Release string `json:"release,omitempty"` // the server's Release
 
 	Server ServerInfo `json:"server,omitzero"` // routers only
 }

@@ -7,7 +7,7 @@ import "time"
 const Version = 1
 
 // Release is the number of the release that this source leads to. scripts/package reads this line.
-const Release = "0.13.0"
+const Release = "0.14.0"
 
 // Protocol limits. Sizes are in bytes.
 const (

@@ -28,7 +28,7 @@ var faultKinds = []struct {
 	{"damaged", faultPattern(`the rooms of partition \d+ cannot be listed|partition \d+ has unreadable`)},
 	{"failing", faultPattern(`storage has not responded|the shard cannot write its heartbeats|rooms cannot be|messages to the rooms of`)},
 
-	{"replica", faultPattern(`NATS server .* does not (respond|answer)`)}, // 0.12.0 reports this during a rolling upgrade.
+	{"replica", faultPattern(`NATS server .* does not respond`)},
 	{"replica-damaged", faultPattern(`the replicas on machine \S+ (are damaged|have diverged)`)},
 	{"disk-slow", faultPattern(`the disk of machine \S+ is slow or hangs`)},
 	{"cpu-slow", faultPattern(`machine \S+ is short of CPU time`)},

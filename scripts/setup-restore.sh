@@ -68,7 +68,7 @@ from_earlier_release() {
 	save_backup
 	before=$(cat /etc/px.conf /var/lib/px/secret /var/lib/px/acme/*/*)
 	! dpkg -i /packages/*.deb 2>/tmp/notices || fail "the package upgrades a release that is too old while it runs"
-	grep 'runs px 0.10.0 or earlier' /tmp/notices
+	grep 'runs px 0.12.0 or earlier' /tmp/notices
 	systemctl stop px-web px-router 'px-shard@*'
 	dpkg -i /packages/*.deb
 	systemctl start px-shard@s1 px-shard@s2 px-router px-web

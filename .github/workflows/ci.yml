@@ -22,11 +22,14 @@ jobs:
       matrix:
         step: [lint, api, systems, tests, actions, long, browser, faults, race]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The compatibility tests build earlier releases.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/cache@v4
+      - uses: actions/setup-node@v7 # Debian's Node.js is too old for the linters and the tests of single sign-on.
+        with:
+          node-version: '26'
+      - uses: actions/cache@v6
         with:
           path: |
             /go

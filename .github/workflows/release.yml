@@ -21,11 +21,11 @@ jobs:
           : "${REGISTRY:?set the repository variable IMAGE_REGISTRY to the host of its container registry}"
           docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           docker logout "$REGISTRY" # The build must not find the token.
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # scripts/package clones the repository.
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: '1.27'
           check-latest: true

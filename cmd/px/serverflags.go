@@ -99,7 +99,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	}
 	cfg := storeConfig(c)
 	cfg.Advertise, cfg.Gossip, cfg.Join, cfg.RoomsFile = c.String("advertise"), c.String("gossip"), c.StringSlice("join"), c.String("rooms")
-	// A machine without a store listens at the address too. Up to 0.11.0, a router beside it could share its px.conf.
+	// A machine without a store listens at the address too, and a router beside it may share its px.conf.
 	cfg.HTTP, cfg.HTTPIsOptional = c.String("http"), !c.IsSet("http") || roleOf(c).state.Self().NoStore
 	if cfg.Public = c.String("public"); cfg.Public != "" {
 		if err := checkPublicAddr(cfg.Public); err != nil {

@@ -56,7 +56,7 @@ const (
 	tokenDuration = "for:"   // followed by the policy's duration in milliseconds
 
 	// tokenThen is followed by the index of Policy.Then in states. That policy's own tokens come next, each after
-	// thenPrefix. Release 0.12.0 skips unknown tokens, but only if their values are numbers.
+	// thenPrefix.
 	tokenThen  = "then:"
 	thenPrefix = "then-"
 )

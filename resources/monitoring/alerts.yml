@@ -7,7 +7,7 @@
 # Alerts do not carry the labels "instance" or "boot", or the text of a fault, unless they concern one router. So two
 # routers that report the same problem fire one alert, and it continues when a node restarts or the text changes.
 #
-# These rules match the "kind" label of px_fault. Faults from older routers, which lack it, fire PxOtherFault.
+# These rules match the "kind" label of px_fault.
 groups:
   - name: px-faults
     rules:

@@ -96,7 +96,7 @@ func (f *Facts) rejectScheduledReminder(fact comms.Fact) error {
 	if !isUnsent || entry.Stage == schedule.Returned || reminder.Key() != fact.Key {
 		return nil
 	}
-	return NotAllowed("this message is scheduled; move or cancel it with /schedule or Send later, in px 0.11.0 or newer")
+	return NotAllowed("this message is scheduled; move or cancel it with /schedule or Send later")
 }
 
 func (f *Facts) newestCancelled() int64 {

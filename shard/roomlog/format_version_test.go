@@ -25,10 +25,10 @@ func TestUpgradeRequiresSupportedReleases(t *testing.T) {
 		want         int
 		isRegistered bool
 	}{
-		"0.11.0 runs":        {roomlog.VersionFirst, roomlog.Process{OS: running, RequestsClaim: true}, false, roomlog.Version4, true},
-		"0.10.0 runs":        {roomlog.VersionFacts, roomlog.Process{OS: running}, true, roomlog.VersionFacts, true},
-		"0.10.0 is silent":   {roomlog.VersionFacts, roomlog.Process{}, false, roomlog.Version4, false},
-		"nothing to upgrade": {roomlog.Version6, roomlog.Process{RequestsClaim: true}, false, roomlog.Version6, true},
+		"0.13.0 runs":        {roomlog.VersionFirst, roomlog.Process{OS: running, Release: "0.13.0"}, false, roomlog.Version4, true},
+		"0.12.0 runs":        {roomlog.VersionFacts, roomlog.Process{OS: running, RequestsClaim: true}, true, roomlog.VersionFacts, true},
+		"0.12.0 is silent":   {roomlog.VersionFacts, roomlog.Process{}, false, roomlog.Version4, false},
+		"nothing to upgrade": {roomlog.Version6, roomlog.Process{Release: "0.13.0"}, false, roomlog.Version6, true},
 	} {
 		if known, _ := roomlog.ProcessGone(c.node.OS); !known && c.isRefused {
 			continue // This system cannot tell that a process runs.

@@ -22,7 +22,7 @@ type Process struct {
 	Version int `json:"version,omitempty"`
 	// Bucket is the node's --s3-url.
 	Bucket string `json:"bucket,omitempty"`
-	// RequestsClaim is set by all supported releases; see IsTooOld.
+	// RequestsClaim is always true. Nodes of 0.13.0 do not start beside a node without it.
 	RequestsClaim bool `json:"requests_claim,omitempty"`
 }
 

@@ -7,10 +7,10 @@ import (
 )
 
 // IsTooOld reports whether the node runs a release that cannot share a cluster with this one. The oldest supported
-// release, 0.11.0, was the first to set RequestsClaim. To raise that minimum past 0.12.0, compare Release instead.
+// release, 0.13.0, was the first to set Release.
 func (p Process) IsTooOld() bool {
 	isNode := p.Role == "shard" || p.Role == "router" // An import registers too.
-	return isNode && !p.RequestsClaim
+	return isNode && p.Release == ""
 }
 
 // TooOldError reports a running node for which IsTooOld is true.
@@ -18,11 +18,11 @@ type TooOldError struct{ Node Process }
 
 // Problem describes the error without its remedy.
 func (e TooOldError) Problem() string {
-	return fmt.Sprintf("%s %s runs px 0.10.0 or earlier", e.Node.Role, e.Node.Name)
+	return fmt.Sprintf("%s %s runs px 0.12.0 or earlier", e.Node.Role, e.Node.Name)
 }
 
 func (e TooOldError) Error() string {
-	return e.Problem() + ": upgrade all nodes to 0.12.0 first, or stop all nodes and then start this version"
+	return e.Problem() + ": upgrade all nodes to 0.13.0 first, or stop all nodes and then start this version"
 }
 
 // CheckReleases returns a TooOldError if a live node is too old. It may take heartbeatWait to find that out. Otherwise

@@ -12,7 +12,7 @@ import (
 // reporter is a machine that exchanges reports.
 type reporter struct {
 	report   Report
-	abridger *Abridger // nil for a release up to 0.11.0
+	abridger *Abridger
 }
 
 func newReporter(name string) *reporter {
@@ -22,11 +22,7 @@ func newReporter(name string) *reporter {
 
 // send returns the report as its receiver decodes it.
 func (r *reporter) send(t *testing.T, to *reporter) (received Report) {
-	sent := r.report
-	if r.abridger != nil {
-		sent = r.abridger.Shorten(sent, to.report.Name)
-	}
-	encoded, err := json.Marshal(sent)
+	encoded, err := json.Marshal(r.abridger.Shorten(r.report, to.report.Name))
 	if err := errors.Join(err, json.Unmarshal(encoded, &received)); err != nil {
 		t.Fatal(err)
 	}
@@ -35,10 +31,8 @@ func (r *reporter) send(t *testing.T, to *reporter) (received Report) {
 
 // receive fails the test if it accepts anything other than the sender's current report.
 func (r *reporter) receive(t *testing.T, got Report, from *reporter) (err error) {
-	if r.abridger != nil {
-		if got, err = r.abridger.Complete(got); err != nil {
-			return err
-		}
+	if got, err = r.abridger.Complete(got); err != nil {
+		return err
 	}
 	got.Digest, got.Holds, got.IsBrief = 0, 0, false
 	if !reflect.DeepEqual(got, from.report) {
@@ -61,7 +55,7 @@ var errLost = errors.New("lost")
 // call makes one call as package agent does, and reports whether both reports were brief.
 func (r *reporter) call(t *testing.T, peer *reporter, lost loss) (wereBrief bool, err error) {
 	request := r.send(t, peer)
-	if lost == losesRequest || (request.IsBrief && peer.abridger == nil) { // An earlier release lacks the endpoint.
+	if lost == losesRequest {
 		return false, errLost
 	}
 	if err := peer.receive(t, request, r); err != nil {
@@ -92,8 +86,6 @@ func (r *reporter) change(random *rand.Rand) {
 		r.report.Generations = Generations{value: {}}
 	case 6: // a restart
 		r.abridger = &Abridger{}
-	case 7: // a rollback
-		r.abridger = nil
 	default:
 		r.report.Time++
 	}
@@ -108,7 +100,7 @@ func TestBriefReportsNeverLeaveAMachineOutdated(t *testing.T) {
 			i, lost := random.IntN(2), loss(max(random.IntN(6)-3, 0))
 			caller, peer := machines[i], machines[1-i]
 			_, err := caller.call(t, peer, lost)
-			if err != nil && caller.abridger != nil {
+			if err != nil {
 				caller.abridger.SendFull(peer.report.Name)
 				_, err = caller.call(t, peer, lost)
 			}

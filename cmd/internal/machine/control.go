@@ -21,7 +21,7 @@ const (
 	Admit Endpoint[JoinRequest, Roster] = "/v1/admit"
 	// Sync exchanges reports between two machines.
 	Sync Endpoint[SyncRequest, Report] = "/v1/sync"
-	// SyncBrief is Sync with a brief report. Releases up to 0.11.0 lack it, and so cannot mistake one for a full report.
+	// SyncBrief is Sync, under the path to which 0.13.0 sends brief reports during a rolling upgrade.
 	SyncBrief Endpoint[SyncRequest, Report] = "/v1/sync-brief"
 	// GetCounts returns the counts of the machine's replicas, or none unless the machine has the given name.
 	GetCounts Endpoint[string, Counts] = "/v1/counts"
@@ -65,8 +65,7 @@ type JoinRequest struct {
 	Replaces string   `json:"replaces,omitempty"`
 	Settings Settings `json:"settings,omitempty"` // for Enroll: those that the machine will not inherit
 
-	MaxReplicas int    `json:"max_replicas,omitempty"` // of the machine's release; 0.12.0 checks it
-	DiskFree    uint64 `json:"disk_free,omitempty"`    // 0 if unknown
+	DiskFree uint64 `json:"disk_free,omitempty"` // 0 if unknown
 }
 
 // Enrollment is the reply to Enroll.
@@ -98,10 +97,9 @@ type Report struct {
 	Generations Generations `json:"generations,omitempty"`
 
 	// HasNodes means that the machine's nodes are running, so a removal waits for their handover before it moves replicas.
-	// Releases up to 0.11.0 never set it, and stop their nodes only after the removal.
 	HasNodes bool `json:"has_nodes,omitempty"`
 
-	// Releases up to 0.11.0 send none of these, and therefore get only full reports; see brief_reports.go.
+	// See brief_reports.go for these fields.
 	Digest  uint64 `json:"digest,omitempty"` // of the sender's bulk
 	Holds   uint64 `json:"holds,omitempty"`  // the digest of the receiver's bulk that the sender has
 	IsBrief bool   `json:"brief,omitempty"`  // the bulk is omitted, except for the roster's ID
@@ -123,8 +121,7 @@ type Report struct {
 	// Voters is the size of the smallest Raft group on the machine; see quorum.Reported.
 	Voters int `json:"voters,omitempty"`
 
-	MaxReplicas int   `json:"max_replicas,omitempty"` // of the machine's release; 0.12.0 checks it
-	DiskRoom    int64 `json:"disk_room,omitempty"`    // see jetstreamlog.DiskRoom
+	DiskRoom int64 `json:"disk_room,omitempty"` // see jetstreamlog.DiskRoom
 }
 
 // Integrity is what a machine has found out about its own replicas and its speed.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/test/released"
-	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // TestUpgrade replaces each process of the newest release with the current px under load, rolls back and upgrades
@@ -17,32 +16,20 @@ func TestUpgrade(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
 	}
-	upgradeOnEachStore(t, released.Newest())
-}
-
-// TestSoakUpgrade is TestUpgrade from 0.11.0, the oldest release that can share a cluster with the current px.
-func TestSoakUpgrade(t *testing.T) {
-	testlevel.Soak(t)
-	upgradeOnEachStore(t, released.Release{Number: "0.11.0", Commit: "6618a42d"})
-}
-
-func upgradeOnEachStore(t *testing.T, from released.Release) {
-	t.Run(from.Number, func(t *testing.T) {
-		old, program := released.Px(t, from.Commit), released.Build(t, releasedClientSource)
-		for store, servers := range map[string]int{"sqlite": 0, "nats": 3} {
-			t.Run(store, func(t *testing.T) {
-				t.Parallel()
-				upgrade(t, old, program, servers)
-			})
-		}
-	})
+	old, program := released.Px(t, released.Newest().Commit), released.Build(t, releasedClientSource)
+	for store, servers := range map[string]int{"sqlite": 0, "nats": 3} {
+		t.Run(store, func(t *testing.T) {
+			t.Parallel()
+			upgrade(t, old, program, servers)
+		})
+	}
 }
 
 func upgrade(t *testing.T, old, program string, servers int) {
 	Execute(t, Plan{
 		Seed: 1, NATS: servers, Build: func() (string, error) { return old, nil }, SkipLimits: raceEnabled,
 		Load:   LoadOptions{Rooms: 9, HotWriters: 6, Guests: true},
-		Replay: "PX_FAULTS=1 PX_SOAK=1 go test ./cmd/test/faulttest -v -run " + t.Name(),
+		Replay: "PX_FAULTS=1 go test ./cmd/test/faulttest -v -run " + t.Name(),
 		CustomSteps: func(ctx context.Context, r *run) {
 			current, err := px()
 			if err != nil {

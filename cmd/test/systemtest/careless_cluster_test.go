@@ -120,7 +120,7 @@ func (c *bubbleCluster) newNode(name string, role membership.Role) *bubbleNode {
 	n.view = c.views.Add(n.host, n.Member)
 	n.peers = peer.NewPool(comms.NewKeys(c.secret.Present), name, n.Boot, n.host.Dial)
 	process := roomlog.Process{
-		Name: name, Boot: n.Boot, Role: string(role), Client: n.Client, Alone: true, RequestsClaim: true,
+		Name: name, Boot: n.Boot, Role: string(role), Client: n.Client, Alone: true, Release: comms.Release,
 	}
 	opts := liveness.Options{Logger: slog.New(slog.DiscardHandler), Alive: n.view.Alive}
 	n.monitor = liveness.NewMonitor(c.log, process, opts)

@@ -191,7 +191,7 @@ func TestLongMachineWithoutStoreHasHealthChecks(t *testing.T) {
 	second := first.add("", "--no-store", "--http", m.probes)
 	awaitLog(t, second.process, "cannot serve health checks")
 
-	t.Log("release 0.11.0 starts all of these, because it ignores the address")
+	t.Log("an address that is in use prevents no start")
 	router, err := launch(t, m.command("router", "--listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0", "--http", m.probes))
 	if err != nil {
 		t.Fatalf("a router beside the machine: %v: %s", err, router.log())

@@ -187,7 +187,7 @@ func (d livedIn) checkLoss(t *testing.T, name string, content []byte, lose func(
 	d.requireAllServed(t, router)
 }
 
-// TestAcceptedLossKeepsTheNames begins with the files of the last release, which has no inventory.
+// TestAcceptedLossKeepsTheNames begins with the files of release 0.12.0, which has no inventory.
 func TestAcceptedLossKeepsTheNames(t *testing.T) {
 	t.Parallel()
 	d, router := newLivedIn(t, released.Px(t, "fc588de7")), freeAddr(t)
@@ -216,7 +216,7 @@ func TestAcceptedLossKeepsTheNames(t *testing.T) {
 	mustPx(t, 0, "export", "--data", d.dir, "-")
 }
 
-// TestLongRollbackCausesNoDamageReport lets the last release change records that have checksums.
+// TestLongRollbackCausesNoDamageReport opens a data directory in which 0.12.0 has changed records that have checksums.
 func TestLongRollbackCausesNoDamageReport(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
@@ -234,7 +234,6 @@ func TestLongRollbackCausesNoDamageReport(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	mustPx(t, 0, "export", "--data", d.dir, "-") // beside the running release
 	stopCleanly(old)
 	startUpOn(t, d.dir, router)
 	d.requireAllServed(t, router)

@@ -1,13 +1,10 @@
 package systemtest
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
 
-	"positivity-exchange/cmd/test/released"
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/testkit/testlevel"
 )
 
 // TestRegistrationPolicyRestrictsNewUsers also checks that the errors explain how to get access.
@@ -56,22 +53,4 @@ func TestRegistrationPolicyRestrictsNewUsers(t *testing.T) {
 	step(founder, 0, "", operator("registration", "open")...)
 	step(friend, 0, "", send("gus")...)
 	step(founder, 0, "set the registration policy to closed", "audit", "--router", router, "--data", dir)
-}
-
-// TestLongRelease012ReadsATemporaryPolicy matters because that release takes a policy that it cannot parse for open.
-func TestLongRelease012ReadsATemporaryPolicy(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	px := released.Px(t, "fc588de7")
-	c := startTeam(t, t.TempDir(), []string{"s1"})
-	c.admin("registration", "--min-age", "10m", "invited")
-	c.admin("registration", "--for", "2d", "known")
-	c.admin("registration", "--for", "1d", "closed")
-	await(t, "the policy", func() bool { return strings.Contains(c.admin("registration"), "then known") })
-	old, err := launch(t, exec.Command(px, "router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0"))
-	c.must(err)
-	c.router = old.addr("client")
-	await(t, "the policy at the older router", func() bool {
-		return strings.HasPrefix(c.admin("registration", "--json"), `{"policy":"closed"`)
-	})
 }

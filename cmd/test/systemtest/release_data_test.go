@@ -55,6 +55,7 @@ func checkDataOfReleases(t *testing.T, releases ...released.Release) {
 		"0.10.0": {checkBucketAndPoll, checkBucketAndPollOnThreeMachines},
 		"0.11.0": {checkScheduleAndSection, checkScheduleAndSectionOnThreeMachines},
 		"0.12.0": {checkWaitingEditAndMessages},
+		"0.13.0": {checkPipedTextAndFormerMember, checkExportWithUploads},
 	}
 	for _, r := range releases {
 		if checks[r.Number] == nil {
@@ -584,13 +585,10 @@ func (d *releaseData) expectScheduleAndSection() (lists string) {
 }
 
 // checkWaitingEditAndMessages checks a killed server, and a terminal client that quit offline with a waiting edit, two
-// waiting messages and a draft. The archive has a home directory for each user.
+// waiting messages and a draft.
 func checkWaitingEditAndMessages(d *releaseData) {
 	term := newTerminal(d)
-	if err := os.Rename(filepath.Join(d.dir, "ada"), filepath.Join(d.dir, "client")); err != nil {
-		d.Fatal(err)
-	}
-	d.up("8080", "")
+	d.upForUser("ada")
 	const tail = "tail --user ada --no-follow --room general"
 	d.expect(tail, "a posted message", "a typo", "!waiting message")
 	if file := d.expect("get --user ada general 2"); len(file) != 3000 {
@@ -616,4 +614,47 @@ func checkWaitingEditAndMessages(d *releaseData) {
 	out, errs, _ := runCommand(client)
 	// Once its time has passed, the message may be in the room instead.
 	d.contains("/schedule and the room", out+errs+d.expect(tail), "a scheduled greeting")
+}
+
+// checkPipedTextAndFormerMember checks a killed server whose records have checksums.
+func checkPipedTextAndFormerMember(d *releaseData) {
+	d.upForUser("bob")
+	d.expectPipedTextAndFormerMember()
+}
+
+// checkExportWithUploads imports an export of the same server, which has the uploaded files beside it.
+func checkExportWithUploads(d *releaseData) {
+	if err := os.RemoveAll(filepath.Join(d.dir, "data")); err != nil {
+		d.Fatal(err)
+	}
+	d.expect("import --data data backup/rooms.jsonl")
+	d.upForUser("bob")
+	d.expectPipedTextAndFormerMember()
+}
+
+// upForUser is up for an archive that has a home directory for each user.
+func (d *releaseData) upForUser(user string) {
+	if err := os.Rename(filepath.Join(d.dir, user), filepath.Join(d.dir, "client")); err != nil {
+		d.Fatal(err)
+	}
+	d.up("8080", "")
+}
+
+func (d *releaseData) expectPipedTextAndFormerMember() {
+	for line := range strings.Lines(d.expect("tail --user bob --no-follow --json --room general", "*cache*", "a *formatted* message")) {
+		if isLiteral := strings.Contains(line, `"literal":true`); isLiteral != strings.Contains(line, "*cache*") {
+			d.Errorf("only the piped message must be literal: %s", line)
+		}
+	}
+	if file := d.expect("get --user bob general 3"); len(file) != 3000 {
+		d.Errorf("the file has %d bytes, want 3000", len(file))
+	}
+	export, err := os.ReadFile(filepath.Join(d.dir, "backup", "rooms.jsonl"))
+	if err != nil {
+		d.Fatal(err)
+	}
+	board := string(regexp.MustCompile(`board~\w+`).Find(export))
+	d.expect("tail --user bob --no-follow --room "+board, "after cy left")
+	d.expect("room --user bob "+board, "bob", "!cy")
+	d.expect("status --data data", "!damaged", "!missing")
 }

@@ -108,7 +108,7 @@ func (a *Agent) handleGetSetup(r *http.Request, req machine.JoinRequest) (machin
 		return machine.Setup{}, machine.Reject(fmt.Errorf("machine %s is already replaced or removed: to add a machine, omit --replaces", old.Name))
 	}
 	if req.Replaces != "" { // A wrong name must be noticed before px setup changes the new machine.
-		if err := a.checkJoin(r.Context(), machine.JoinRequest{Replaces: req.Replaces, MaxReplicas: req.MaxReplicas}); err != nil {
+		if err := a.checkJoin(r.Context(), machine.JoinRequest{Replaces: req.Replaces}); err != nil {
 			return machine.Setup{}, err
 		}
 	}

@@ -88,8 +88,8 @@ func removalFaults(roster machine.Roster) (faults []comms.Fault) {
 	return faults
 }
 
-// removalRemedy returns the fix if m is leaving, and too few machines stay for its replicas. Releases up to 0.11.0 accept
-// simultaneous removals that cause this.
+// removalRemedy returns the fix if m is leaving, and too few machines stay for its replicas. A roster that releases up to
+// 0.11.0 have stored can be in that state, because they accepted simultaneous removals.
 func removalRemedy(roster machine.Roster, m machine.Member) string {
 	staying, needed := roster.ActiveStores(), roster.Replication.Wanted()
 	if m.Stage != machine.Leaving || staying >= needed {

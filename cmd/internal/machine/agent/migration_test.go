@@ -12,6 +12,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/resources/testkit/testlevel"
@@ -54,7 +55,7 @@ func TestMigrationWithObstacles(t *testing.T) {
 	must(t, err)
 	closeFiles := files.Close
 	defer func() { must(t, closeFiles()) }()
-	must(t, files.Register(t.Context(), roomlog.Process{Name: "packaged", Boot: "1", Role: "shard", RequestsClaim: true}))
+	must(t, files.Register(t.Context(), roomlog.Process{Name: "packaged", Boot: "1", Role: "shard", Release: comms.Release}))
 	beating, stopBeating := context.WithCancel(t.Context())
 	stopped := make(chan struct{})
 	go func() {

@@ -52,7 +52,7 @@ func (a *Agent) openProbePort(self machine.Member) error {
 		err = fmt.Errorf("the shard needs the port of --http %s", a.cfg.HTTP)
 	}
 	switch {
-	case err != nil && self.NoStore: // Releases up to 0.11.0 ignore the address there, so it must not prevent a start.
+	case err != nil && self.NoStore: // Such a machine may share its host and its configuration with a router.
 		a.logger.Warn("cannot serve health checks and metrics", "err", err)
 		a.cfg.HTTP = ""
 	case err != nil:

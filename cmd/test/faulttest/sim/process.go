@@ -75,7 +75,7 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 		p.accounts = accounts.NewUnloaded()
 	}
 	peers := peer.NewPool(c.keys, name, self.Boot, h.Dial)
-	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true, RequestsClaim: true},
+	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true, Release: comms.Release},
 		liveness.Options{Logger: logger, Alive: p.view.Alive, BeatsPerRead: c.beatsPerRead})
 	drain := func(context.Context) error { return nil }
 	var serve func(context.Context) error
