@@ -27,7 +27,7 @@ var ErrLeft = errors.New("you left the room before the join completed")
 // session does not reveal its rooms to that router or post through it.
 var ErrAnotherCluster = errors.New("found a different cluster")
 
-// ErrSignOnExpired matches the error of a login whose required single sign-on has expired. Connect fails with such an
+// ErrSignOnExpired matches the error of a login whose single sign-on has expired. Connect fails with such an
 // error. An existing session reports it in a RouterLink, keeps its rooms and unsent messages, and resumes once the user
 // has signed in again.
 var ErrSignOnExpired = errors.New("your sign-in has expired")

@@ -156,7 +156,12 @@ const (
 	// RequireSignOn makes the server private, and makes accounts expire. Value is how long a sign-in lasts, such as
 	// "168h", a space and the web client's URL; or "off".
 	RequireSignOn = "sso-require"
-	// ExemptName exempts an account from RequireSignOn, and registers it if necessary. The Value "off" ends that.
+	// OfferSignOn reports that a gateway has a provider. Value is the web client's URL. From then on, the linked accounts
+	// of a private server expire. It has no effect before the first sign-in.
+	OfferSignOn = "sso-offer"
+	// SetSignOnAge sets how long a sign-in lasts without RequireSignOn. Value is a duration such as "720h", or "off".
+	SetSignOnAge = "sso-age"
+	// ExemptName exempts an account from expiry, and registers it if necessary. The Value "off" ends that.
 	ExemptName = "sso-exempt"
 )
 
@@ -227,6 +232,7 @@ func checkAccountAction(c ChangeName) error {
 		room, _, _ := strings.Cut(c.Value, " ")
 		err = CheckRoomName(room)
 	case UnclaimName, UseName, LeaveName, StayName, DeleteName, AddPasskey, RequireSignOn, ExemptName,
+		OfferSignOn, SetSignOnAge,
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
 		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, NoteFiles, RevokeInvitation,
 		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey, RetireBot, AdoptBot, SetBotCreators,

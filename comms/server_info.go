@@ -8,6 +8,7 @@ type ServerInfo struct {
 	Recovery bool   `json:"recovery,omitempty"` // operators may recover accounts
 	Setup    bool   `json:"setup,omitempty"`    // this user has used the setup invitation, and has yet to send FinishSetup
 	External bool   `json:"external,omitempty"` // this user has an external account; see Profile.External
+	Operator bool   `json:"operator,omitempty"` // this user has the operator role
 
 	CanUnregister bool `json:"can_unregister,omitempty"` // UnclaimName would succeed for this user
 	CannotInvite  bool `json:"cannot_invite,omitempty"`  // the server's settings or the account's age prevent invitations
@@ -16,6 +17,8 @@ type ServerInfo struct {
 	// SignOnExpires is when this user's sign-in expires, in Unix milliseconds. It is 0 until the user should renew it.
 	SignOnExpires int64 `json:"sso_expires,omitempty"`
 	Unlinked      bool  `json:"unlinked,omitempty"` // this user must link the account to single sign-on before then
+	// SignOnRenewal is the URL at which this user renews the sign-in. It is set together with SignOnExpires.
+	SignOnRenewal string `json:"sso_renewal,omitempty"`
 
 	// DefaultRooms has the names of the public rooms in which new users start, separated by spaces. Only users with an
 	// account receive it.

@@ -12,6 +12,9 @@ import (
 // accountsPollInterval is how often the router checks whether the accounts or the cluster secret have changed.
 const accountsPollInterval = 250 * time.Millisecond
 
+// probeSignOn is the name under which the health.Registry has the faults of single sign-on.
+const probeSignOn = "sign-on"
+
 // watchAccounts calls closeUnauthorized when the accounts change, and closeConnsWithStaleSecret when the cluster secret
 // changes, until ctx ends.
 func (r *Router) watchAccounts(ctx context.Context) {
@@ -29,6 +32,7 @@ func (r *Router) watchAccounts(ctx context.Context) {
 			r.closeUnauthorized(users)
 			r.announceServerInfo(users)
 			r.api.CloseRevokedStreams()
+			r.opts.Health.Set(probeSignOn, r.opts.Names.SignOnFaults(time.Now())...)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package shard
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
@@ -59,6 +60,11 @@ func (s *Server) checkInvitedRoom(ctx context.Context, c comms.ChangeName) error
 	}
 	if facts.CheckInviter(invitation.By) != nil {
 		const why = "the author of this invitation can no longer add users to its room; ask for a new invitation"
+		return &comms.Error{Code: comms.CodeBadCode, Reason: comms.ReasonPrivate, Message: why}
+	}
+	// A user who was removed from the room still knows the code, and could return under a new name.
+	if slices.ContainsFunc(s.opts.Accounts.EarlierInvitees(c), facts.IsFormerInvitee) {
+		const why = "this invitation is suspended, because one of its users is no longer in its room; ask for a new invitation"
 		return &comms.Error{Code: comms.CodeBadCode, Reason: comms.ReasonPrivate, Message: why}
 	}
 	return nil

@@ -63,7 +63,7 @@ func DescribeAccess(a comms.AccountAccess, isBlocked bool) (lists []AccessList) 
 	}
 	for _, i := range a.Used {
 		text := describe(i) + inParentheses(i.Suspended)
-		add("Invitations that this user has used", "Invitations with which this user could return", text, i.ID)
+		add("Invitations that this user has used", "", text, i.ID)
 	}
 	for _, d := range a.Remaining {
 		add("Webhooks of other accounts that this user may know", "Webhooks that keep working", d.Name+" of "+d.Account, "")

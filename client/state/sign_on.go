@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 
 	"positivity-exchange/client"
@@ -11,7 +12,7 @@ import (
 // SignOnExpired reports whether the server waits for the user to sign in at its single sign-on provider.
 func (s State) SignOnExpired() bool { return errors.Is(s.signOnErr, client.ErrSignOnExpired) }
 
-// SignOnReminder returns the text that asks the user to renew a required sign-in, or "" if that is not due.
+// SignOnReminder returns the text that asks the user to renew a sign-in, or "" if that is not due.
 func (s State) SignOnReminder() string {
 	switch {
 	case s.SignOnExpired():
@@ -19,7 +20,7 @@ func (s State) SignOnReminder() string {
 	case s.Server.Unlinked:
 		return "link your account before it expires, with a code from /device" + signon.Advice + markup.Clean(s.Server.SignOn)
 	case s.Server.SignOnExpires != 0:
-		return "your sign-in expires soon" + signon.Advice + markup.Clean(s.Server.SignOn)
+		return "your sign-in expires soon" + signon.Advice + markup.Clean(cmp.Or(s.Server.SignOnRenewal, s.Server.SignOn))
 	}
 	return ""
 }

@@ -61,6 +61,8 @@ type Identities interface {
 	// SignOn records a sign-in, and adds a device to the account; see comms.SignOn. code is a device code, or an
 	// invitation if the identity registers.
 	SignOn(ctx context.Context, name, code string, id signon.Identity, key, device string) error
+	// OfferSignOn reports the URL at which users renew their sign-ins; see comms.OfferSignOn.
+	OfferSignOn(ctx context.Context, url string) error
 }
 
 // SSO enables single sign-on, which requires Options.URL.
@@ -299,6 +301,9 @@ func (h *Handler) finishSSO(w http.ResponseWriter, r *http.Request, id signon.Id
 	}
 	if err := h.opts.SSO.Identities.SignOn(r.Context(), name, code, id, keyOf(secret), deviceName(r.UserAgent())); err != nil {
 		return false, err
+	}
+	if err := h.opts.SSO.Identities.OfferSignOn(r.Context(), h.opts.URL); err != nil { // The next sign-in repeats it.
+		h.opts.Logger.Warn("cannot start the expiry of linked accounts", "err", err)
 	}
 	if len(current) == 0 {
 		h.replaceCookie(w, r, secret, cookieLifetime)

@@ -37,11 +37,17 @@ func ssoCommand() *cli.Command {
 		return slices.Concat(own, secretOnlyFlags(), storeFlags(), []cli.Flag{logLevelFlag("warn")})
 	}
 	return &cli.Command{
-		Name: "sso", Usage: "require single sign-on, and list the accounts' identities",
-		UsageText: "px sso [COMMAND] [OPTIONS]\nexample: px sso\nexample: px sso require --max-age 7d", Description: ssoHelp,
+		Name: "sso", Usage: "list the accounts' identities, and set when they expire",
+		UsageText: "px sso [COMMAND] [OPTIONS]\nexample: px sso\nexample: px sso max-age 14d\nexample: px sso require --max-age 7d", Description: ssoHelp,
 		Flags: flags(linesJSONFlag()), Action: listIdentities,
 		Subcommands: []*cli.Command{
 			{
+				Name: "max-age", Usage: "set how long a linked account works after its last sign-in",
+				UsageText: "px sso max-age [OPTIONS] TIME|off\nexample: px sso max-age 14d",
+				Description: "TIME is from 10s to 366d, and 30d by default. It applies to a private server that does not require " +
+					"single sign-on. Unlinked accounts, and webhooks that only post, do not expire.",
+				Flags: flags(cmdline.ConfirmFlags()...), Action: setSignOnAge,
+			}, {
 				Name: "require", Usage: "make accounts expire unless their users sign in at the provider",
 				UsageText: "px sso require [OPTIONS]\nexample: px sso require --max-age 24h",
 				Description: "An account then works until --max-age after its last sign-in, or after the requirement began. The server " +
@@ -54,7 +60,7 @@ func ssoCommand() *cli.Command {
 			}, {
 				Name: "off", Usage: "stop requiring single sign-on",
 				UsageText:   "px sso off [OPTIONS]\nexample: px sso off",
-				Description: "Expired accounts work again. The server stays private, and users can still sign in at the provider.",
+				Description: "Unlinked accounts work again, and px sso max-age applies to linked ones. The server stays private.",
 				Flags:       flags(cmdline.ConfirmFlags()...),
 				Action:      func(c *cli.Context) error { return changeRequirement(c, nil) },
 			}, {
@@ -75,7 +81,7 @@ func readAccounts(c *cli.Context) (*accounts.Directory, error) {
 		return nil, err
 	}
 	defer log.Close()
-	names := accounts.New()
+	names := accounts.NewUnloaded()
 	return names, query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names)
 }
 
@@ -92,13 +98,13 @@ type identityJSON struct {
 
 func listIdentities(c *cli.Context) error {
 	if c.Args().Present() {
-		return cmdline.Usagef("px sso has no command %q; use require, off or exempt", c.Args().First())
+		return cmdline.Usagef("px sso has no command %q; use max-age, require, off or exempt", c.Args().First())
 	}
 	names, err := readAccounts(c)
 	if err != nil {
 		return err
 	}
-	required := names.Requirement()
+	required := names.Expiry()
 	var rows []identityJSON
 	for _, e := range names.All() {
 		if !e.Claimed || e.Deleted {
@@ -114,7 +120,7 @@ func listIdentities(c *cli.Context) error {
 		rows = append(rows, row)
 	}
 	if !c.Bool("json") {
-		return printIdentities(required, rows)
+		return printIdentities(names, rows)
 	}
 	for _, row := range rows {
 		if err := printJSON(c, row); err != nil {
@@ -124,10 +130,13 @@ func listIdentities(c *cli.Context) error {
 	return nil
 }
 
-func printIdentities(required accounts.Requirement, rows []identityJSON) error {
-	if required.IsOn() {
-		fmt.Fprintf(os.Stderr, "px: single sign-on is required every %s\n", cmdline.ShortDuration(required.MaxAge))
-	} else {
+func printIdentities(names *accounts.Directory, rows []identityJSON) error {
+	switch age := cmdline.ShortDuration(names.Expiry().MaxAge); {
+	case names.Requirement().IsOn():
+		fmt.Fprintln(os.Stderr, "px: single sign-on is required every", age)
+	case names.Expiry().IsOn():
+		fmt.Fprintln(os.Stderr, "px: single sign-on is not required; linked accounts expire", age, "after their last sign-in")
+	default:
 		fmt.Fprintln(os.Stderr, "px: single sign-on is not required")
 	}
 	return printTable(os.Stdout, func(w io.Writer) {
@@ -138,6 +147,8 @@ func printIdentities(required accounts.Requirement, rows []identityJSON) error {
 				status = "exempt"
 			case row.Expired:
 				status = "expired " + at
+			case row.Expires != 0 && row.Expires <= time.Now().UnixMilli():
+				status = "overdue since " + at
 			case row.Expires != 0:
 				status = "expires " + at
 			}
@@ -145,6 +156,43 @@ func printIdentities(required accounts.Requirement, rows []identityJSON) error {
 			fmt.Fprintf(w, "%s\t%s\t%s\n", row.User, label, status)
 		}
 	})
+}
+
+func setSignOnAge(c *cli.Context) error {
+	change := comms.ChangeName{User: comms.OperatorUser, Do: comms.SetSignOnAge, Value: accounts.SignOnOff}
+	result := "linked accounts do not expire"
+	switch age, isTime := comms.ParseTime(c.Args().First()); {
+	case c.NArg() == 1 && c.Args().First() == accounts.SignOnOff:
+	case c.NArg() != 1 || !isTime || age < accounts.MinSignOnAge || age > accounts.MaxSignOnAge:
+		return cmdline.Usagef("px sso max-age requires a time from 10s to 366d, or off")
+	default:
+		change.Value = age.String()
+		result = "on a private server, linked accounts expire " + cmdline.ShortDuration(age) + " after their last sign-in"
+	}
+	names, err := readAccounts(c)
+	if err != nil {
+		return err
+	}
+	return changeExpiry(c, names, change, nil, result)
+}
+
+// changeExpiry describes the effects of a change to the expiry of accounts, and sends it after confirmation.
+func changeExpiry(c *cli.Context, names *accounts.Directory, change comms.ChangeName, effects []string, result string) error {
+	next, err := names.ExpiryAfter(change)
+	if err != nil {
+		return errors.New(comms.AsError(err).Message)
+	}
+	effects = append(effects, expiryEffects(names, next)...)
+	if len(effects) > 0 || c.Bool("dry-run") {
+		if err := cmdline.LogAndConfirm(c, "Continue?", effects...); err != nil {
+			return err
+		}
+	}
+	if err := sendAccountChange(c, change); err != nil {
+		return err
+	}
+	fmt.Fprintln(os.Stderr, "px: "+result)
+	return nil
 }
 
 func requireSignOn(c *cli.Context) error {
@@ -168,35 +216,21 @@ func changeRequirement(c *cli.Context, next *accounts.Requirement) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
-	log, err := openStorage(c)
+	names, err := readAccounts(c)
 	if err != nil {
 		return err
 	}
-	defer log.Close()
-	names := accounts.NewUnloaded()
-	if err := query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names); err != nil {
-		return err
-	}
 	value, result := accounts.SignOnOff, "single sign-on is not required"
-	effects := expiryEffects(names, accounts.Requirement{})
+	var effects []string
 	if current := names.Requirement(); next != nil {
-		next.Since, next.MaxAge = cmp.Or(current.Since, time.Now().UnixMilli()), cmp.Or(next.MaxAge, current.MaxAge, defaultSignOnAge)
+		next.MaxAge = cmp.Or(next.MaxAge, current.MaxAge, defaultSignOnAge)
 		if next.URL = cmp.Or(next.URL, clusterWebURL(c), current.URL); next.URL == "" {
 			return errors.New("cannot find out where users sign in, because no router with a --web-url responds; pass --web-url")
 		}
 		value, result = next.Value(), "single sign-on is required every "+cmdline.ShortDuration(next.MaxAge)+"; users sign in at "+next.URL
-		effects = slices.Concat(firstRequirementEffects(names, *next), expiryEffects(names, *next))
+		effects = firstRequirementEffects(names, *next)
 	}
-	if len(effects) > 0 || c.Bool("dry-run") {
-		if err := cmdline.LogAndConfirm(c, "Continue?", effects...); err != nil {
-			return err
-		}
-	}
-	if err := sendAccountChange(c, comms.ChangeName{User: comms.OperatorUser, Do: comms.RequireSignOn, Value: value}); err != nil {
-		return err
-	}
-	fmt.Fprintln(os.Stderr, "px: "+result)
-	return nil
+	return changeExpiry(c, names, comms.ChangeName{User: comms.OperatorUser, Do: comms.RequireSignOn, Value: value}, effects, result)
 }
 
 // firstRequirementEffects describes what changes if sign-on has been optional.
@@ -210,6 +244,7 @@ func firstRequirementEffects(names *accounts.Directory, next accounts.Requiremen
 	effects = append(effects, "invitations work only through sign-on, and recovering an account requires the cluster secret")
 	if unlinked := namesOf(names, func(e *accounts.Entry) bool { return next.Applies(e) && e.Identity == nil }); unlinked != "" {
 		effects = append(effects, "these accounts stop working in "+cmdline.ShortDuration(next.MaxAge)+" unless they are linked or exempt: "+unlinked,
+			"an account's bots and webhooks stop when it expires",
 			"px user invite --all prints the codes with which their users link them")
 	}
 	if namesOf(names, func(e *accounts.Entry) bool { return e.Identity != nil }) == "" {
@@ -220,7 +255,7 @@ func firstRequirementEffects(names *accounts.Directory, next accounts.Requiremen
 
 // expiryEffects lists the accounts that regain or lose their access at once.
 func expiryEffects(names *accounts.Directory, next accounts.Requirement) (effects []string) {
-	current, now := names.Requirement(), time.Now()
+	current, now := names.Expiry(), time.Now()
 	if list := namesOf(names, func(e *accounts.Entry) bool { return current.HasExpired(e, now) && !next.HasExpired(e, now) }); list != "" {
 		effects = append(effects, "these expired accounts regain their access, unless you run px user block first: "+list)
 	}

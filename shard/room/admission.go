@@ -60,6 +60,21 @@ func (f *Facts) IsDue(a Admission) bool {
 	return f.Room == a.Room && (f.role(a.User) == "" || wasAdded) && f.CheckInviter(a.Inviter) == nil
 }
 
+// IsFormerInvitee reports whether a user who has accepted an invitation to this room was banned, was removed or has
+// left. A user whose admission is still due is not.
+func (f *Facts) IsFormerInvitee(user string) bool {
+	if role := f.role(user); role != "" {
+		return !isMembership(role)
+	}
+	for key := range f.Set {
+		admitted, isAdmission := strings.CutPrefix(key, roomlog.FactAdmitted)
+		if name, _, _ := strings.Cut(admitted, "."); isAdmission && name == user {
+			return true
+		}
+	}
+	return false
+}
+
 // Admit queues this room's record of an admission, with the inviter as its author. IsDue is checked again when the
 // record's turn comes, because a ban may be queued before it. answer receives the outcome.
 func (r *Room) Admit(a Admission, answer func(error)) {

@@ -133,9 +133,9 @@ func TestAudienceAndOffboarding(t *testing.T) {
 		expectRefusal(t, s.User()+" inspects an account", err, comms.CodeNotAllowed)
 	}
 
-	team.operate(0, "with which this user could return", "user block eve")
-	team.operate(0, "", "invite revoke "+code)
+	team.operate(0, "is suspended, so that eve cannot join under another name", "user block eve")
 	expect(comms.Audience{})
+	team.operate(0, "", "invite revoke "+code)
 
 	team.invite(team.olga, sharedRoom)
 	team.operate(0, "without an active owner: "+sharedRoom, "user block olga")

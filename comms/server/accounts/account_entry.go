@@ -26,6 +26,7 @@ type Entry struct {
 
 	DeletionRequested int64 // when the user requested deletion, Unix milliseconds; 0 if not requested
 	Deleted           bool  // the account was deleted, and the entry is a permanent tombstone
+	wasBlocked        bool  // the account was blocked when it was deleted
 
 	WebhookOnly    bool   // the account exists only for webhooks, which any operator may manage
 	Operator       bool   // the account has the operator role
@@ -45,7 +46,7 @@ type Entry struct {
 	renewedTenure int64  // when the account was last recovered or made external while it owned bots, Unix milliseconds
 
 	Identity     *Identity // nil unless the account is linked to a single sign-on provider
-	unlinked     []string  // the fingerprints of the identities that recoveries have removed
+	unlinked     []string  // the fingerprints of the identities that recoveries or the deletion have removed
 	SignOnExempt bool      // the account works without single sign-on where that is required
 
 	encodedProfile string    // the display name and picture; see Entry.Profile
@@ -67,6 +68,14 @@ type Entry struct {
 // isAvailable reports whether the name can be registered: it is not registered, blocked or reserved.
 func (e *Entry) isAvailable() bool { return !e.Claimed && !e.isBlocked() && !e.Keyless }
 
+// formerIdentities returns Entry.unlinked as it is after the removal of the account's identity.
+func (e *Entry) formerIdentities() []string {
+	if e.Identity == nil {
+		return e.unlinked
+	}
+	return append(slices.Clone(e.unlinked), e.Identity.fingerprint())
+}
+
 // setCode replaces the pending device code.
 func (e *Entry) setCode(hash string, expires time.Time) {
 	e.codeHash, e.codeExpires, e.codeCreator = hash, expires, creator{}
@@ -86,6 +95,7 @@ const (
 	tokenKeyless           = "keyless"
 	tokenOperator          = "operator"
 	tokenDeleted           = "gone"
+	tokenWasBlocked        = "was-blocked"
 	tokenProvisional       = "returnable"
 	tokenImportedGuest     = "guest"
 	tokenWebhookOnly       = "tool"
@@ -164,6 +174,9 @@ func (e *Entry) encode() string {
 	if e.Deleted {
 		tokens = append(tokens, tokenDeleted)
 	}
+	if e.wasBlocked {
+		tokens = append(tokens, tokenWasBlocked)
+	}
 	if e.DeletionRequested != 0 {
 		tokens = append(tokens, fmt.Sprint(tokenDeletionRequested, e.DeletionRequested))
 	}
@@ -236,6 +249,8 @@ func parseEntry(name, value string) (e Entry) {
 			e.Claimed, e.importedGuest = true, true
 		case token == tokenDeleted:
 			e.Deleted = true
+		case token == tokenWasBlocked:
+			e.wasBlocked = true
 		case kind == tokenBlockedUntil:
 			e.BlockedUntil, _ = strconv.ParseInt(rest, 10, 64) // an invalid time becomes 0, which means not blocked
 		case kind == tokenDeletionRequested:

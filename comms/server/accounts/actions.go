@@ -88,6 +88,8 @@ func actionTable() map[string]action {
 		// Single sign-on
 		comms.SignOn:        {callers: gateway, account: (*Directory).signOn},
 		comms.SignOnInvited: {callers: gateway, account: (*Directory).signOn},
+		comms.OfferSignOn:   {callers: gateway, setting: (*Directory).changeLinkedExpiry},
+		comms.SetSignOnAge:  {callers: nobody, audit: describeSignOnSetting, setting: (*Directory).changeLinkedExpiry},
 		comms.ExemptName:    {callers: nobody, audit: describeSignOnSetting, account: onEntry((*Entry).exempt)},
 		comms.RequireSignOn: {callers: nobody, audit: describeSignOnSetting, setting: (*Directory).requireSignOn},
 

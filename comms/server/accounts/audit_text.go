@@ -93,13 +93,17 @@ func describeSettings(c comms.ChangeName) string {
 	).Replace(c.Value)
 }
 
-// describeSignOnSetting returns the audit log's description of a comms.RequireSignOn or comms.ExemptName.
+// describeSignOnSetting returns the audit log's description of a change to the expiry of accounts.
 func describeSignOnSetting(c comms.ChangeName) string {
 	switch isOff := c.Value == SignOnOff; {
 	case c.Do == comms.ExemptName && isOff:
 		return "ended the exemption of " + c.User + " from single sign-on"
 	case c.Do == comms.ExemptName:
 		return "exempted " + c.User + " from single sign-on"
+	case c.Do == comms.SetSignOnAge && isOff:
+		return "stopped linked accounts from expiring"
+	case c.Do == comms.SetSignOnAge:
+		return "made linked accounts expire after " + c.Value
 	case isOff:
 		return "made single sign-on optional"
 	}

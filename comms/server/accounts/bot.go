@@ -58,12 +58,17 @@ func (e *Entry) parseOwnerToken(text string) {
 
 // hasStopped reports whether e is a bot whose owner can no longer answer for it. The caller holds d.mu.
 func (d *Directory) hasStopped(e *Entry) bool {
+	return e.Owner != "" && d.hasStoppedUnder(d.expiry(), e)
+}
+
+// hasStoppedUnder is hasStopped with the rule for one of the bot's keys; see expiryOfKey.
+func (d *Directory) hasStoppedUnder(expiry Requirement, e *Entry) bool {
 	if e.Owner == "" {
 		return false
 	}
 	owner := d.byFoldedName[Fold(e.Owner)]
 	isSamePerson := owner.Name == e.Owner && owner.Claimed && owner.tenure() == e.ownerTenure
-	return !isSamePerson || owner.isBlocked() || d.hasExpired(&owner)
+	return !isSamePerson || owner.isBlocked() || expiry.HasExpired(&owner, time.Now())
 }
 
 func errStopped(e *Entry) error {

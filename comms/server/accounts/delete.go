@@ -24,6 +24,7 @@ func (e *Entry) requestDeletion(c comms.ChangeName, now time.Time) error {
 
 // delete reduces the entry to a tombstone that retires the name. If the user's
 // invitation is still live, the entry keeps counting as one of its uses; otherwise the code would work again.
+// The tombstone of a blocked or external account keeps a hash of its identity, so that decideKind recognizes the user.
 func (d *Directory) delete(e *Entry, c comms.ChangeName, now time.Time) error {
 	if !e.Claimed {
 		return &comms.Error{Code: comms.CodeBadField, Message: "no account is registered as " + c.User}
@@ -31,10 +32,15 @@ func (d *Directory) delete(e *Entry, c comms.ChangeName, now time.Time) error {
 	if !d.isInvitationLive(d.invitations[e.invitationHash], now) {
 		e.invitationHash = ""
 	}
+	var identities []string
+	if e.isBlocked() || e.External {
+		identities = e.formerIdentities()
+	}
 	*e = Entry{
 		Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Deleted: true,
 		invitationHash: e.invitationHash, spentInvitations: e.spentInvitations,
 		External: e.External, // The user's connections stay open for a moment.
+		unlinked: identities, wasBlocked: identities != nil && e.isBlocked(),
 	}
 	return nil
 }

@@ -82,9 +82,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case c.Do == comms.RecoverCode:
 		// Recovery revokes all of the account's access and rights, because the holder of the recovery code may not be
 		// the original owner.
-		if e.Identity != nil {
-			e.unlinked = append(slices.Clone(e.unlinked), e.Identity.fingerprint())
-		}
+		e.unlinked = e.formerIdentities()
 		e.passkeys, e.Identity = nil, nil
 		e.Devices, e.Webhooks, e.Phone, e.Operator, e.DeletionRequested = nil, nil, comms.Phone{}, false, 0
 		fallthrough

@@ -42,8 +42,10 @@ type contents struct {
 	lastRotation string                     // record of the last secret rotation (see clusterKey), or ""
 	pins         map[int]comms.PartitionPin // by partition
 	deletedCount int                        // number of deleted accounts
+	lastSignIn   int64                      // the newest Identity.SignedIn of all accounts
 
 	invitationsTo map[string][]string // code hashes of the external invitations, by room
+	invitedNames  map[string][]string // by code hash: the folded names that have ever used an invitation
 
 	server           *serverSettings  // nil if never stored
 	setup            *setupInvitation // nil unless the storage was created by setup
@@ -64,7 +66,7 @@ func NewUnloaded() *Directory {
 	return &Directory{loading: true, contents: contents{
 		byFoldedName: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{},
 		operators: map[string]bool{}, invitations: map[string]invitation{}, pins: map[int]comms.PartitionPin{},
-		invitationsTo: map[string][]string{},
+		invitationsTo: map[string][]string{}, invitedNames: map[string][]string{},
 	}}
 }
 
@@ -174,7 +176,9 @@ func (d *Directory) applyFact(fact comms.Fact, storedAt int64) {
 			d.hasExternals.Store(true)
 		}
 		d.noteDeadline(&e)
+		d.indexInvitationUses(&before, &e)
 		d.byFoldedName[Fold(e.Name)] = e
+		d.noteSignIn(before.Identity, e.Identity)
 		if delete(d.operators, e.Name); e.Operator {
 			d.operators[e.Name] = true
 		}
@@ -200,18 +204,19 @@ func (d *Directory) checkLocked(name, key string) (authenticated bool, err error
 	e := d.withoutLapsedCredentials(d.byFoldedName[Fold(name)])
 	token, isToken := d.webhooks[key]
 	hasKey := e.deviceIndex(key) >= 0 || (isToken && e.hasWebhook(key) && !d.isSuspended(token.operator()))
+	expiry := d.expiryOfKey(key)
 	switch {
 	case d.loading:
 		return false, ErrNotLoaded
 	case d.isPrivate() && (name != e.Name || !hasKey):
 		return false, d.errPrivate()
-	case !e.isBlocked() && d.hasExpired(&e): // The server is private, so the key belongs to the account.
-		return false, d.settings().signOn.errExpired(&e)
+	case expiry.IsOn() && !e.isBlocked() && expiry.HasExpired(&e, time.Now()): // The server is private, so the key belongs to the account.
+		return false, expiry.errExpired(&e)
 	case e.isAvailable() && key == "" && d.Policy().State == PolicyClosed:
 		return false, errRegistrationClosed(time.Now(), d.Policy())
 	case e.isAvailable():
 		return false, nil
-	case hasKey && d.hasStopped(&e):
+	case hasKey && d.hasStoppedUnder(expiry, &e):
 		return false, errStopped(&e)
 	case !e.isBlocked() && name == e.Name && hasKey:
 		return true, nil

@@ -70,7 +70,7 @@ func (e *Entry) checkFirstCode(required Requirement, now time.Time) error {
 
 // setFirstCode applies comms.FirstCode. The error is a *comms.Error.
 func (d *Directory) setFirstCode(e *Entry, c comms.ChangeName, now time.Time) error {
-	if err := e.checkFirstCode(d.settings().signOn, now); err != nil {
+	if err := e.checkFirstCode(d.expiry(), now); err != nil {
 		return err
 	}
 	e.setCode(c.Code, now.Add(firstCodeLifetime))
@@ -80,7 +80,7 @@ func (d *Directory) setFirstCode(e *Entry, c comms.ChangeName, now time.Time) er
 // AwaitingFirstCode returns the sorted accounts that may get a code for their first device, and have neither an
 // identity nor an unexpired code.
 func (d *Directory) AwaitingFirstCode(now time.Time) (names []string) {
-	required := d.Requirement()
+	required := d.Expiry()
 	for _, e := range d.All() {
 		hasCode := e.codeHash != "" && !now.After(e.codeExpires)
 		if e.Identity == nil && !hasCode && e.checkFirstCode(required, now) == nil {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -89,7 +90,7 @@ func (d *Directory) checkInvitation(code string, now time.Time) error {
 	switch {
 	case d.isSetupCode(code):
 		return d.checkSetupInvitation(now)
-	case i.revoked, known && d.suspensionReason(i, now) != "":
+	case i.revoked, known && d.suspensionReason(code, now) != "":
 		return reject("this invitation was revoked or suspended")
 	case d.isPrivate() && (!known || !d.isInvitationLive(i, now)):
 		return errPrivateCode
@@ -133,9 +134,22 @@ func (d *Directory) isInvitationLive(i invitation, now time.Time) bool {
 	return !i.revoked && !now.After(i.expires) && !d.byFoldedName[Fold(i.author)].Deleted
 }
 
-// suspensionReason returns why an invitation is temporarily unusable because of its author's status, or "" if it is not. An
+// suspensionReason returns why the invitation with this code hash is unusable because of the status of its author or of
+// one of its users, or "" if it is not. All of them know the code, and could regain lost access under a new name. An
 // invitation that only an operator could create works only while its author is an operator.
-func (d *Directory) suspensionReason(i invitation, now time.Time) string {
+func (d *Directory) suspensionReason(code string, now time.Time) string {
+	i := d.invitations[code]
+	for user := range d.usersOf(code) {
+		switch {
+		case !d.isPrivate(): // One spammer must not stop a link that a public community has published.
+		case user.Deleted:
+			return "its user " + user.Name + " was deleted"
+		case user.isBlocked():
+			return "its user " + user.Name + " is blocked"
+		case user.External && i.room == "":
+			return "its user " + user.Name + " is external"
+		}
+	}
 	author := d.byFoldedName[Fold(i.author)]
 	switch {
 	case i.author == comms.OperatorUser, author.Deleted:
@@ -144,6 +158,8 @@ func (d *Directory) suspensionReason(i invitation, now time.Time) string {
 		return "its author is blocked"
 	case author.External:
 		return "its author is external"
+	case d.hasExpired(&author):
+		return "its author's sign-in has expired"
 	case i.room != "" && !author.Operator:
 		return "its author is no longer an operator"
 	case !author.Operator && (author.age(i.expires.Add(-invitationLifetime)) < invitationLifetime || d.invitationQuotaUsed(i.author, now) > invitationQuota):
@@ -165,17 +181,34 @@ func (d *Directory) invitationQuotaUsed(user string, now time.Time) (count int) 
 
 // countInvitationUses returns the number of accounts registered with the invitation that has this code hash.
 func (d *Directory) countInvitationUses(code string) (n int) {
-	for _, e := range d.byFoldedName {
-		if e.invitationHash == code {
-			n++
-		}
-		for _, spent := range e.spentInvitations {
-			if spent == code {
+	for e := range d.usersOf(code) {
+		for _, used := range e.usedInvitations() {
+			if used == code {
 				n++
 			}
 		}
 	}
 	return n
+}
+
+// usersOf yields the entries that have used the invitation with this code hash. The caller holds d.mu.
+func (d *Directory) usersOf(code string) iter.Seq[*Entry] {
+	return func(yield func(*Entry) bool) {
+		for _, name := range d.invitedNames[code] {
+			if e := d.byFoldedName[name]; e.HasUsed(code) && !yield(&e) {
+				return
+			}
+		}
+	}
+}
+
+// indexInvitationUses updates d.invitedNames after a change to an account.
+func (d *Directory) indexInvitationUses(before, after *Entry) {
+	for _, code := range after.usedInvitations() {
+		if name := Fold(after.Name); !before.HasUsed(code) && !slices.Contains(d.invitedNames[code], name) {
+			d.invitedNames[code] = append(d.invitedNames[code], name)
+		}
+	}
 }
 
 // usedInvitations returns the code hash of each invitation with which this name was registered.
@@ -266,18 +299,16 @@ func (d *Directory) Invitations(viewer string, now time.Time) []comms.Invitation
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	seesAll := viewer == comms.OperatorUser || d.operators[viewer]
-	used := map[string]int{}
-	for _, e := range d.byFoldedName {
-		for _, hash := range e.usedInvitations() {
-			used[hash]++
-		}
-	}
 	list := []comms.Invitation{}
 	for code, i := range d.invitations {
-		if (!seesAll && i.author != viewer) || !d.isInvitationLive(i, now) || used[code] >= i.maxUses {
+		if (!seesAll && i.author != viewer) || !d.isInvitationLive(i, now) {
 			continue
 		}
-		suspended := d.suspensionReason(i, now)
+		used := d.countInvitationUses(code)
+		if used >= i.maxUses {
+			continue
+		}
+		suspended := d.suspensionReason(code, now)
 		if d.policyAt(now).State == PolicyClosed {
 			suspended = cmp.Or(suspended, "registration is closed")
 		}
@@ -285,7 +316,7 @@ func (d *Directory) Invitations(viewer string, now time.Time) []comms.Invitation
 			suspended = cmp.Or(suspended, "single sign-on is required")
 		}
 		listed := comms.Invitation{
-			ID: invitationID(code), By: i.author, Uses: i.maxUses, Used: used[code], Expires: i.expires.UnixMilli(),
+			ID: invitationID(code), By: i.author, Uses: i.maxUses, Used: used, Expires: i.expires.UnixMilli(),
 			Suspended: suspended, External: i.room != "",
 		}
 		if i.author == viewer {

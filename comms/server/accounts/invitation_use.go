@@ -21,13 +21,29 @@ func (d *Directory) DescribeInvitation(code string) comms.Invitation {
 
 // InvitationOf describes the invitation that a change would use, or returns zero.
 func (d *Directory) InvitationOf(c comms.ChangeName) comms.Invitation {
+	return d.DescribeInvitation(invitationCodeOf(c))
+}
+
+func invitationCodeOf(c comms.ChangeName) string {
 	switch c.Do {
 	case comms.ClaimName, comms.SignOnInvited, comms.AcceptInvitation:
-		return d.DescribeInvitation(c.Code)
+		return c.Code
 	case comms.AdmitKey:
-		return d.DescribeInvitation(c.Value)
+		return c.Value
 	}
-	return comms.Invitation{}
+	return ""
+}
+
+// EarlierInvitees returns the other accounts that have used the invitation that a change would use.
+func (d *Directory) EarlierInvitees(c comms.ChangeName) (users []string) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	for e := range d.usersOf(invitationCodeOf(c)) {
+		if e.Name != c.User {
+			users = append(users, e.Name)
+		}
+	}
+	return users
 }
 
 // HasUsed reports whether the account has used the invitation with this code hash.

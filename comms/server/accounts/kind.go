@@ -19,7 +19,10 @@ func (d *Directory) decideKind(before, after *Entry, now time.Time) error {
 	byEarlierAccount := false
 	if isNew && after.Identity != nil {
 		for _, earlier := range d.unlinkedFrom(after.Identity) {
-			if earlier.isBlocked() {
+			if earlier.wasBlocked {
+				return notAllowed("this identity belonged to a blocked account; ask an operator for access")
+			}
+			if earlier.isBlocked() && !earlier.Deleted {
 				return earlier.rejectionError(earlier.Name)
 			}
 			byEarlierAccount = byEarlierAccount || earlier.External
@@ -40,11 +43,11 @@ func (d *Directory) decideKind(before, after *Entry, now time.Time) error {
 	return nil
 }
 
-// unlinkedFrom returns the accounts from which a recovery has removed an identity. The caller holds d.mu.
+// unlinkedFrom returns the accounts from which a recovery or a deletion has removed an identity. The caller holds d.mu.
 func (d *Directory) unlinkedFrom(i *Identity) (accounts []Entry) {
-	fingerprint := i.fingerprint()
+	current, previous := i.fingerprint(), (&Identity{issuer: i.previousIssuer, Subject: i.Subject}).fingerprint()
 	for _, e := range d.byFoldedName {
-		if slices.Contains(e.unlinked, fingerprint) {
+		if slices.Contains(e.unlinked, current) || slices.Contains(e.unlinked, previous) {
 			accounts = append(accounts, e)
 		}
 	}

@@ -189,7 +189,7 @@ func TestSetupInvitation(t *testing.T) {
 			t.Fatalf("step %d, %+v: got %q, want %q", i, step.change, got, step.want)
 		}
 	}
-	want := comms.ServerInfo{Name: "Café + 100% public", Private: true, Recovery: true}
+	want := comms.ServerInfo{Name: "Café + 100% public", Private: true, Recovery: true, Operator: true}
 	if got := d.ServerInfo("ada"); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

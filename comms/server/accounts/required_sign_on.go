@@ -32,15 +32,18 @@ const (
 	never = math.MaxInt64
 )
 
-// Requirement is the setting that makes accounts expire unless their users sign in at the provider. It is zero while
-// sign-on is optional.
+// Requirement is a rule that makes accounts expire unless their users sign in at the provider. The zero value makes
+// none expire.
 type Requirement struct {
 	Since  int64         // when the requirement began, Unix milliseconds
 	MaxAge time.Duration // how long a sign-in lasts
 	URL    string        // of the web client
+
+	isOptional bool  // only linked accounts expire; see linked_expiry.go
+	lastSignIn int64 // with isOptional: the newest sign-in of any user, Unix milliseconds
 }
 
-// IsOn reports whether sign-on is required.
+// IsOn reports whether any accounts expire.
 func (r Requirement) IsOn() bool { return r != Requirement{} }
 
 // Value returns the value of the comms.RequireSignOn that sets r.
@@ -78,7 +81,8 @@ func parseRequirementToken(text string) (r Requirement) {
 
 // Applies reports whether an account expires.
 func (r Requirement) Applies(e *Entry) bool {
-	return r.IsOn() && e.Claimed && !e.Deleted && !e.SignOnExempt && !e.WebhookOnly && e.Owner == ""
+	isUser := e.Claimed && !e.Deleted && !e.WebhookOnly && e.Owner == ""
+	return r.IsOn() && isUser && !e.SignOnExempt && (!r.isOptional || e.Identity != nil)
 }
 
 // needsLink reports whether an account expires, and has no identity with which its user could renew it.
@@ -89,15 +93,13 @@ func (r Requirement) Expiry(e *Entry) int64 {
 	if !r.Applies(e) {
 		return never
 	}
-	from := r.Since
-	if e.Identity != nil {
-		from = max(from, e.Identity.SignedIn)
-	}
-	return from + r.MaxAge.Milliseconds()
+	return max(r.Since, e.Identity.lastSignIn()) + r.MaxAge.Milliseconds()
 }
 
 // HasExpired reports whether an account has stopped working.
-func (r Requirement) HasExpired(e *Entry, now time.Time) bool { return now.UnixMilli() >= r.Expiry(e) }
+func (r Requirement) HasExpired(e *Entry, now time.Time) bool {
+	return now.UnixMilli() >= r.Expiry(e) && !r.spares(e, now)
+}
 
 // reminderTime returns when clients begin to ask for a renewal, which is for the last third of a sign-in. They ask for a
 // link at once.
@@ -111,7 +113,7 @@ func (r Requirement) reminderTime(e *Entry) int64 {
 // nextDeadline returns the next time at which an account's sessions must be reminded or closed.
 func (r Requirement) nextDeadline(e *Entry, now time.Time) int64 {
 	switch {
-	case !r.Applies(e), r.HasExpired(e, now):
+	case !r.Applies(e), now.UnixMilli() >= r.Expiry(e):
 		return never
 	case now.UnixMilli() < r.reminderTime(e):
 		return r.reminderTime(e)
@@ -119,7 +121,7 @@ func (r Requirement) nextDeadline(e *Entry, now time.Time) int64 {
 	return r.Expiry(e)
 }
 
-// link returns the page at which users sign in, or "" while sign-on is optional.
+// link returns the page at which users sign in, or "" if no accounts expire.
 func (r Requirement) link() string {
 	if !r.IsOn() {
 		return ""
@@ -153,13 +155,17 @@ var errInvited = &comms.Error{
 
 // checkNewDevice returns nil if the account e may keep a device that a change has just added.
 func (r Requirement) checkNewDevice(e *Entry, now time.Time) error {
-	if r.needsLink(e) || r.HasExpired(e, now) {
-		return r.errRequired(comms.CodeBadCode)
+	switch {
+	case !r.needsLink(e) && !r.HasExpired(e, now):
+		return nil
+	case r.isOptional:
+		why := "your sign-in has expired" + signon.Advice + r.link() + signon.ForDevice + " to get a device code"
+		return &comms.Error{Code: comms.CodeBadCode, Reason: comms.ReasonExpired, Message: why}
 	}
-	return nil
+	return r.errRequired(comms.CodeBadCode)
 }
 
-// Requirement returns the sign-on requirement.
+// Requirement returns the sign-on requirement, which is zero while sign-on is optional. See also Expiry.
 func (d *Directory) Requirement() Requirement {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -168,7 +174,7 @@ func (d *Directory) Requirement() Requirement {
 
 // hasExpired reports whether an account lacks a current sign-in that it needs. The caller holds d.mu.
 func (d *Directory) hasExpired(e *Entry) bool {
-	r := d.settings().signOn
+	r := d.expiry()
 	return r.IsOn() && r.HasExpired(e, time.Now())
 }
 
@@ -181,7 +187,10 @@ func (d *Directory) nextDeadline(now time.Time) int64 {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	next := int64(never)
-	if r := d.settings().signOn; r.IsOn() {
+	if r := d.expiry(); r.IsOn() {
+		if now.UnixMilli() < r.providerGoneAt() {
+			next = r.providerGoneAt()
+		}
 		for _, e := range d.byFoldedName {
 			next = min(next, r.nextDeadline(&e, now))
 		}
@@ -192,7 +201,7 @@ func (d *Directory) nextDeadline(now time.Time) int64 {
 
 // noteDeadline updates the result of nextDeadline after a change to an account. The caller holds d.mu for writing.
 func (d *Directory) noteDeadline(e *Entry) {
-	if r := d.settings().signOn; r.IsOn() {
+	if r := d.expiry(); r.IsOn() {
 		d.deadline.Store(min(d.deadline.Load(), r.nextDeadline(e, time.Now())))
 	}
 }

@@ -64,6 +64,7 @@ type serverSettings struct {
 	callURL  string
 	recovery bool
 	signOn   Requirement
+	linked   linkedExpiry
 
 	defaultRooms      string // see comms.ServerInfo.DefaultRooms
 	defaultRoomsSince int64  // Unix milliseconds
@@ -103,6 +104,9 @@ func (s serverSettings) String() string {
 	if s.signOn.IsOn() {
 		text += " " + s.signOn.token()
 	}
+	if s.linked != (linkedExpiry{}) {
+		text += " " + s.linked.token()
+	}
 	return strings.TrimSpace(text + s.unknown)
 }
 
@@ -126,6 +130,8 @@ func (s serverSettings) with(text string) serverSettings {
 			s.rebalanceWindow, _ = time.ParseDuration(token[len(tokenRebalance):]) // An invalid window means off.
 		case strings.HasPrefix(token, tokenCallURL):
 			s.callURL, _ = url.QueryUnescape(token[len(tokenCallURL):]) // An invalid template turns calls off.
+		case strings.HasPrefix(token, tokenLinkedExpiry):
+			s.linked = parseLinkedExpiry(token[len(tokenLinkedExpiry):])
 		case isLimit:
 			s.fileLimit = limit
 		case isName:
@@ -216,12 +222,12 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 		info.CallURL, info.CanUnregister = s.callURL, d.whyPermanent(&e, now) == ""
 		info.CannotInvite = d.checkInviting(now) != nil || (!e.Operator && e.age(now) < invitationLifetime)
 	}
-	info.External = e.External
+	info.External, info.Operator = e.External, e.Operator
 	if e.Claimed && !e.External && (s.defaultRooms != "" || e.promoted != 0) {
 		info.DefaultRooms, info.JoinsDefault = s.defaultRooms, max(e.Since, e.promoted) >= s.defaultRoomsSince
 	}
-	if s.signOn.Applies(&e) && time.Now().UnixMilli() >= s.signOn.reminderTime(&e) {
-		info.SignOnExpires, info.Unlinked = s.signOn.Expiry(&e), s.signOn.needsLink(&e)
+	if r := d.expiry(); r.Applies(&e) && time.Now().UnixMilli() >= r.reminderTime(&e) {
+		info.SignOnExpires, info.Unlinked, info.SignOnRenewal = r.Expiry(&e), r.needsLink(&e), r.link()
 	}
 	return info
 }
@@ -266,7 +272,7 @@ func (d *Directory) changeSettings(c comms.ChangeName, now time.Time) (fact comm
 	}
 	asked := serverSettings{}.with(access)
 	hasOtherSetting := asked.unknown != "" || asked.name != "" || asked.defaultRooms != "" || asked.signOn.IsOn() ||
-		asked.rebalanceWindow != 0 || asked.callURL != ""
+		asked.rebalanceWindow != 0 || asked.callURL != "" || asked.linked != (linkedExpiry{})
 	isBadSetup := c.Do == comms.FinishSetup && (asked.access == "" || asked.fileLimit != 0)
 	if hasOtherSetting || isBadSetup {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid access setting; see px access --help"}
@@ -278,6 +284,9 @@ func (d *Directory) changeSettings(c comms.ChangeName, now time.Time) (fact comm
 		if err := d.checkMayBePublic(now); err != nil {
 			return fact, err
 		}
+	}
+	if asked.access == AccessPrivate && !d.isPrivate() && s.linked.isOn() { // Users get a whole period, and a reminder.
+		s.linked.since = now.UnixMilli()
 	}
 	s = s.with(access)
 	if s.name, err = checkTeamName(name); err != nil {

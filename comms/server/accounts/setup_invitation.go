@@ -96,10 +96,11 @@ func (d *Directory) checkSetupInvitation(now time.Time) error {
 }
 
 // mayFinishSetup reports whether a user may choose the access setting without the cluster secret. Only the operator
-// who registered with the setup invitation may, and only in the first record of the server's settings.
+// who registered with the setup invitation may, and only while no user has chosen a setting.
 func (d *Directory) mayFinishSetup(user string) bool {
 	e := d.byFoldedName[Fold(user)]
 	s := d.settings()
-	hasOnlyStamps := s.stampsSince != 0 && s == serverSettings{recovery: true, stampsSince: s.stampsSince}
-	return (d.server == nil || hasOnlyStamps) && e.Name == user && e.Operator && d.isSetupCode(e.invitationHash)
+	automatic := serverSettings{recovery: true, stampsSince: s.stampsSince, linked: s.linked}
+	isAutomatic := s == automatic && s != serverSettings{recovery: true}
+	return (d.server == nil || isAutomatic) && e.Name == user && e.Operator && d.isSetupCode(e.invitationHash)
 }

@@ -40,7 +40,7 @@ func (r Requirement) stage(e *Entry, now time.Time) signOnStage {
 func (d *Directory) AdvanceSignOnStages(seen SignOnStages) (users []string) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	required, now := d.settings().signOn, time.Now()
+	required, now := d.expiry(), time.Now()
 	if !required.IsOn() {
 		clear(seen)
 		return nil
@@ -61,7 +61,7 @@ func (d *Directory) AdvanceSignOnStages(seen SignOnStages) (users []string) {
 func (d *Directory) SignOnReminder(user string) SignOnReminder {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	required, e := d.settings().signOn, d.byFoldedName[Fold(user)]
+	required, e := d.expiry(), d.byFoldedName[Fold(user)]
 	stage := required.stage(&e, time.Now())
 	if stage == stageCurrent || e.isBlocked() {
 		return SignOnReminder{}

@@ -51,7 +51,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	}
 	hasNewKey := e.deviceIndex(c.Key) >= 0 && before.deviceIndex(c.Key) < 0
 	if err == nil && hasNewKey && c.Do != comms.ReplaceKey { // whatever has added the device
-		err = d.settings().signOn.checkNewDevice(&e, now)
+		err = d.expiry().checkNewDevice(&e, now)
 	}
 	if err = cmp.Or(err, e.checkExternalEntry()); err != nil {
 		return fact, err

@@ -34,7 +34,8 @@ func (d *Directory) Webhook(key string) (h Webhook, ok bool) {
 	defer d.mu.RUnlock()
 	h, ok = d.webhooks[key]
 	e := d.byFoldedName[Fold(h.User)]
-	hasOwner := ok && !e.isBlocked() && !d.hasExpired(&e) && !d.hasStopped(&e)
+	expiry := d.expiryOfKey(key)
+	hasOwner := ok && !e.isBlocked() && !expiry.HasExpired(&e, time.Now()) && !d.hasStoppedUnder(expiry, &e)
 	if !hasOwner || d.hasLostRole(h.operator()) || d.isSuspended(h.operator()) {
 		return Webhook{}, false
 	}
@@ -54,7 +55,7 @@ func (d *Directory) CheckWebhookExpiry(key string) error {
 		return nil
 	case d.isSuspended(h.operator()):
 		expired = h.creator.name
-	case !d.hasExpired(&e):
+	case !d.expiryOfKey(key).HasExpired(&e, time.Now()):
 		return nil
 	}
 	return notAllowed("the sign-in of " + expired + " has expired; this works again once " + expired + " has signed in")

@@ -26,6 +26,7 @@ import (
 	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/comms/wsconn"
 	"positivity-exchange/resources/contain"
+	"positivity-exchange/resources/ctxtime"
 )
 
 const (
@@ -105,7 +106,29 @@ func (s *Server) Run(ctx context.Context, listener net.Listener, link string, cl
 		defer watching.Wait()
 		defer stop()
 	}
+	if s.opts.Provider != nil {
+		ctx, stop := context.WithCancel(ctx)
+		var offering sync.WaitGroup
+		offering.Go(func() { s.offerSignOn(ctx, cluster) })
+		defer offering.Wait()
+		defer stop()
+	}
 	return s.serveWhileAble(ctx, listener, link, cluster)
+}
+
+// offerInterval is the time between the attempts of offerSignOn.
+const offerInterval = 5 * time.Second
+
+// offerSignOn tells the cluster that this gateway has a provider, so that accounts expire even if no user signs in. It
+// retries until it succeeds or ctx ends.
+func (s *Server) offerSignOn(ctx context.Context, cluster gateway.Cluster) {
+	for {
+		err := cluster.OfferSignOn(ctx, s.opts.URL.String())
+		if err == nil || ctxtime.Sleep(ctx, offerInterval) != nil {
+			return
+		}
+		s.opts.Logger.Debug("cannot start the expiry of linked accounts; retrying", "err", err)
+	}
 }
 
 // serveUsers is Run for one period in which the port is open.
