@@ -85,7 +85,7 @@ func (c *commands) Pause(args string) bool {
 		return true
 	case err == nil && !end.After(now.AddDate(0, 0, maxPauseDays)):
 		fact.Value = strconv.FormatInt(end.UnixMilli(), 10)
-	case errors.Is(err, timetext.ErrNoZone):
+	case err != nil && !errors.Is(err, timetext.ErrSyntax):
 		return c.refuse("%v", err)
 	case args != "off":
 		return c.refuse("usage: /dnd 30m, 7d, 3pm, tomorrow or off; /set quiet 22:00-07:00 sets daily hours")

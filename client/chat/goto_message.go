@@ -41,11 +41,11 @@ func ParseGoToTarget(text string, now time.Time) (seq uint64, day time.Time, err
 	if seq, err = strconv.ParseUint(strings.TrimPrefix(text, "#"), 10, 64); err == nil {
 		return max(seq, 1), day, nil
 	}
-	day, ok := timetext.Past(text, now)
-	if !ok || day.IsZero() {
-		return 0, day, errors.New("/goto requires a message number or a date such as 2026-11-24 or yesterday")
+	day, err = timetext.Past(text, now)
+	if errors.Is(err, timetext.ErrSyntax) || (err == nil && day.IsZero()) {
+		err = errors.New("/goto requires a message number or a date such as 2026-11-24 or yesterday")
 	}
-	return 0, day, nil
+	return 0, day, err
 }
 
 // GoTo runs /goto, which jumps to a message number, a permalink, or the first message that the room displays of a date.

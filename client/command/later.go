@@ -103,7 +103,7 @@ func parseNote(args string, now time.Time) (Note, error) {
 	switch {
 	case comms.IsBlank(rest) || !timetext.IsTime(when, now):
 		return Note{}, errNoteUsage
-	case timetext.IsUnclear(when, rest), isLast && timetext.EndsInPart(rest):
+	case timetext.IsUnclear(when, rest, now), isLast && timetext.EndsInPart(rest):
 		return Note{}, errUnclearTime
 	}
 	due, err := timetext.Future(when, now)

@@ -159,6 +159,8 @@ func TestRemindFindsTheTimeOfANote(t *testing.T) {
 		"to call Bob on Dec 15th at 3pm":     "Tue 15 Dec 15:00",
 		"to call Bob in 3 days at 9am":       "Thu 26 Nov 09:00",
 		"to close ticket 42 at 3pm":          "today 15:00",
+		"to call Bob this Friday at 10":      "Fri 27 Nov 10:00",
+		"to call on March 3, 2031 at 3pm":    "Mon 3 Mar 2031 15:00",
 		"to call Jan at 3pm":                 "today 15:00",
 		"to ship 1.2.3 15:00":                "today 15:00",
 		"to get up at 06:30":                 "Tue 24 Nov 06:30",
@@ -196,10 +198,10 @@ func TestRemindRejectsAnUnclearTime(t *testing.T) {
 		"Monday at 2:30 to buy 3 apples", "to ask where he sat at 3pm", "to read John 3:16 tomorrow", "to buy cable 2m",
 	}
 	for _, end := range []string{
-		"on the 15th at 3pm", "on 1/2 at 3pm", "on Feb 30 at 3pm", "on 30 February at 3pm", "on March 3, 2031 at 3pm",
+		"on the 15th at 3pm", "on 1/2 at 3pm", "on Feb 30 at 3pm", "on 30 February at 3pm",
 		"next month at 3pm", "in a few days at 3pm", "Friday afternoon at 2pm", "the day after tomorrow",
 		"tonight at 11:30", "tomorrow evening at 7:00", "on Friday next week at 3pm", "every Monday at 9am",
-		"every day at 9am", "at 3 tomorrow", "2 hours before noon", "in the sun", "by Friday", "this Friday",
+		"every day at 9am", "at 3 tomorrow", "2 hours before noon", "in the sun", "by Friday",
 		"tomorrow about rent at 3pm", "tmrw at 3pm", "at 3pm CET tomorrow", "at noon sharp on Monday", "at half past 3pm",
 		"tomorrow at 3:15", "on fri about rent at 3pm", "in 3 days about rent at 3pm", "this evening at 7:00",
 		"tommorow at 3pm", "tmw 3pm", "Weds at 3pm", "on 5.1. at 3pm", "weekdays at 3pm",

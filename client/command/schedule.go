@@ -117,12 +117,9 @@ func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error)
 
 // parseDue parses the time of a scheduled message.
 func parseDue(when string, now time.Time) (time.Time, error) {
-	due, err := timetext.Due(when, now)
-	switch {
-	case errors.Is(err, timetext.ErrSyntax):
+	due, err := timetext.Future(when, now)
+	if errors.Is(err, timetext.ErrSyntax) {
 		err = fmt.Errorf("cannot read %s as a time; try tomorrow 9am, mon 14:30 or 2h, without a time zone", quote(when))
-	case errors.Is(err, timetext.ErrUnclear):
-		err = fmt.Errorf("the time %s is unclear; %w", quote(when), err)
 	}
 	return due, err
 }

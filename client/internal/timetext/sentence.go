@@ -34,8 +34,6 @@ var (
 	endsInPart = regexp.MustCompile(`(?:^| )(?:` + dayPattern + `|` + hourPattern + `|` + joiningPattern + `),?$`)
 	// namesForeignDay matches the dates of other languages, which px does not parse.
 	namesForeignDay = regexp.MustCompile(`(?:^|[^\pL\d.])(?:` + foreignDayPattern + `)(?:$|[^\pL\d])|` + unspacedDayPattern)
-	// smallHour matches a time of day that most users mean as one in the afternoon.
-	smallHour = regexp.MustCompile(`(?:^| )[1-6]:\d\d(?:$| [^ap])`)
 	// ordinaryWord matches the start of a time that is more likely a part of the sentence, as in "where he sat".
 	ordinaryWord = regexp.MustCompile(`^(?:sat|sun)\b|^[\d.]+ ?[smhdw]$`)
 	spaces       = regexp.MustCompile(`\s+`)
@@ -57,14 +55,15 @@ func CutEnd(sentence string, now time.Time) (rest, when string) {
 // EndsInPart reports whether a text ends in words that may qualify a time after them, such as "the day after".
 func EndsInPart(text string) bool { return endsInPart.MatchString(normalize(text)) }
 
-// IsUnclear reports whether a time lacks "am" or "pm", or a day or an hour that the rest of its sentence names.
-func IsUnclear(when, rest string) bool {
-	when, rest = normalize(when), normalize(rest)
+// IsUnclear reports whether a time lacks a day or an hour that the rest of its sentence names.
+func IsUnclear(when, rest string, now time.Time) bool {
+	when, _ = simplify(when, now)
+	rest = normalize(rest)
 	if _, delay, ok := parseDelay(strings.TrimPrefix(when, "in ")); ok && delay > 0 {
 		return false
 	}
 	day, _, hasClock := cutClock(when)
 	lacksDay := day == "" && (namesDay.MatchString(rest) || namesForeignDay.MatchString(rest))
 	lacksHour := !hasClock && namesHour.MatchString(rest)
-	return lacksDay || lacksHour || smallHour.MatchString(when)
+	return lacksDay || lacksHour
 }

@@ -22,12 +22,14 @@ var UnknownZone = sync.OnceValue(func() *time.Location {
 	return &zone
 })
 
-// Errors of Future.
+// Errors of Future and Past.
 var (
-	ErrNoZone = errors.New("your time zone is unknown; set it first, as in /set timezone Europe/Berlin")
-	ErrSyntax = errors.New("use a time such as 30m, 2h, 3d, 3pm, 15:00, tomorrow, mon 9:00 or 2027-03-01")
-	errPast   = errors.New("that time has passed")
-	errFar    = errors.New("that time is more than five years ahead")
+	ErrNoZone  = errors.New("your time zone is unknown; set it first, as in /set timezone Europe/Berlin")
+	ErrSyntax  = errors.New("use a time such as 30m, 2h, 3d, 3pm, 15:00, tomorrow, mon 9:00 or 2027-03-01")
+	errPast    = errors.New("that time has passed")
+	errFar     = errors.New("that time is more than five years ahead")
+	errUnclear = errors.New("the time is unclear; add am or pm")
+	errWeekday = errors.New("the weekday does not match the date")
 )
 
 const clockPattern = `(?:at )?(noon|\d\d?(?::\d\d)? ?[ap]\.?m\.?|\d\d?:\d\d)`
@@ -39,18 +41,21 @@ var (
 		`(?:(s)(?:ec(?:ond)?s?)?|(m)(?:in(?:ute)?s?)?|(h)(?:(?:ou)?rs?)?|(d)(?:ays?)?|(w)(?:(?:ee)?ks?)?)(?: and | )?`)
 	clockFirst = regexp.MustCompile(`^` + clockPattern + `(?: |$)`)
 	clockLast  = regexp.MustCompile(` ` + clockPattern + `$`)
-	ordinal    = regexp.MustCompile(`\b(\d\d?)(?:st|nd|rd|th)\b(?: of)?`)
+	// smallHour matches a time of day that most users mean as one in the afternoon.
+	smallHour = regexp.MustCompile(`(?:^| )[1-6]:\d\d(?:$| [^ap])`)
+	ordinal   = regexp.MustCompile(`\b(\d\d?)(?:st|nd|rd|th)\b(?: of)?`)
 )
 
 // Future returns the time after now that text means. A weekday, or a time without a day, is its next occurrence. If now
 // is in UnknownZone, Future accepts only a delay.
 func Future(text string, now time.Time) (time.Time, error) {
-	text = fillerWord.ReplaceAllString(normalize(text), "")
-	at, ok := parse(text, now, 1)
-	_, _, isDelay := parseDelay(strings.TrimPrefix(text, "in "))
+	text, weekday := simplify(text, now)
+	text = fillerWord.ReplaceAllString(text, "")
+	at, err := read(text, weekday, now, 1)
+	_, _, isDelay := parseDelay(text)
 	switch {
-	case !ok:
-		return time.Time{}, ErrSyntax
+	case err != nil:
+		return time.Time{}, err
 	case !isDelay && now.Location() == UnknownZone():
 		return time.Time{}, ErrNoZone
 	case !at.After(now):
@@ -63,14 +68,30 @@ func Future(text string, now time.Time) (time.Time, error) {
 
 // Past is like Future, but looks back, and a day means its start. A text such as "tomorrow" still yields a later time.
 // Past also works in UnknownZone, because it refers to the timestamps that the user sees.
-func Past(text string, now time.Time) (time.Time, bool) {
-	return parse(strings.TrimSuffix(normalize(text), " ago"), now, -1)
+func Past(text string, now time.Time) (time.Time, error) {
+	text, weekday := simplify(text, now)
+	return read(strings.TrimSuffix(text, " ago"), weekday, now, -1)
 }
 
 // IsTime reports whether all of text is a time, with only the prepositions that fit it.
 func IsTime(text string, now time.Time) bool {
-	_, ok := parse(normalize(text), now, 1)
+	text, _ = simplify(text, now)
+	_, ok := parse(text, now, 1)
 	return ok
+}
+
+// read parses the results of simplify, and rejects a time that the user may have meant differently.
+func read(text, weekday string, now time.Time, direction int) (time.Time, error) {
+	at, ok := parse(text, now, direction)
+	switch {
+	case !ok:
+		return time.Time{}, ErrSyntax
+	case smallHour.MatchString(text):
+		return time.Time{}, errUnclear
+	case weekday != "" && weekday != shortWeekday(at):
+		return time.Time{}, errWeekday
+	}
+	return at, nil
 }
 
 func normalize(text string) string {

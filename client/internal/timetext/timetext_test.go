@@ -25,7 +25,7 @@ func TestFuture(t *testing.T) {
 		"1d":                "28 Mar 14:30 CEST",
 		"1w":                "3 Apr 14:30 CEST",
 		"tomorrow":          "28 Mar 09:00 CEST",
-		"tomorrow 2:30":     "28 Mar 03:30 CEST",
+		"tomorrow 02:30":    "28 Mar 03:30 CEST",
 		" Monday  3PM":      "29 Mar 15:00 CEST",
 		"mon 9:00":          "29 Mar 09:00 CEST",
 		"wed":               "31 Mar 09:00 CEST",
@@ -99,7 +99,7 @@ func TestPast(t *testing.T) {
 		"":                  "",
 	} {
 		got := ""
-		if at, ok := Past(text, now); ok {
+		if at, err := Past(text, now); err == nil {
 			got = at.Format("2006-01-02 15:04")
 		}
 		if got != want {
@@ -108,19 +108,37 @@ func TestPast(t *testing.T) {
 	}
 }
 
+func TestAllReadersAgreeOnATimeOfDay(t *testing.T) {
+	now := time.Date(2027, 3, 27, 14, 30, 0, 0, time.UTC)
+	for text, want := range map[string]string{
+		"at 9": "09:00", "9:30": "09:30", "03:30": "03:30", "3:30 pm": "15:30", "3:30am": "03:30", "15:00 UTC": "15:00",
+		"2027-04-01T08:15": "08:15", "this friday at 10": "10:00", "Thu 1 Apr 2027 15:00": "15:00",
+		"3:30": errUnclear.Error(), "at 3": errUnclear.Error(), "tomorrow 6:00": errUnclear.Error(),
+		"Mon 1 Apr 2027 15:00": errWeekday.Error(),
+	} {
+		for name, read := range map[string]func(string, time.Time) (time.Time, error){"Future": Future, "Past": Past} {
+			at, err := read(text, now)
+			got := at.Format("15:04")
+			if err != nil {
+				got = err.Error()
+			}
+			if got != want || !IsTime(text, now) {
+				t.Errorf("%s(%q): got %s, want %s; IsTime: %t", name, text, got, want, IsTime(text, now))
+			}
+		}
+	}
+}
+
 func TestOnlyDelaysWorkWithoutAZone(t *testing.T) {
 	now := time.Date(2027, 3, 27, 14, 30, 0, 0, time.UTC).In(UnknownZone())
-	parsers := map[string]func(string, time.Time) (time.Time, error){"Future": Future, "Due": Due}
 	for text, want := range map[string]error{
 		"2h": nil, "in 2 hours": nil, "1h 30m": nil, "3d": nil, "in 1 week": nil, "half an hour": nil,
 		"9am": ErrNoZone, "15:00": ErrNoZone, "noon": ErrNoZone, "tomorrow": ErrNoZone, "yesterday": ErrNoZone,
 		"mon": ErrNoZone, "1 April": ErrNoZone, "2027-04-01 09:00": ErrNoZone, "in 2 days at 9am": ErrNoZone,
 		"soon": ErrSyntax,
 	} {
-		for name, parse := range parsers {
-			if _, err := parse(text, now); !errors.Is(err, want) {
-				t.Errorf("%s(%q): got %v, want %v", name, text, err, want)
-			}
+		if _, err := Future(text, now); !errors.Is(err, want) {
+			t.Errorf("%q: got %v, want %v", text, err, want)
 		}
 	}
 }

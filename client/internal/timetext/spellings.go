@@ -1,20 +1,12 @@
 package timetext
 
 import (
-	"errors"
 	"regexp"
 	"strings"
 	"time"
 )
 
-// The time of a scheduled message stands alone, so it can have more forms than one inside a sentence. But a wrong guess
-// would publish a message at the wrong time, so this file rejects whatever the user may have meant differently.
-
-// Errors of Due, besides those of Future.
-var (
-	ErrUnclear = errors.New("add am or pm")
-	errWeekday = errors.New("the weekday does not match the date")
-)
+// This file reduces the spellings of a time to those that parse reads.
 
 const weekdayPattern = `(mon|tue|wed|thu|fri|sat|sun)(?:s|rs?|(?:s|nes|rs|ur)?day)?`
 
@@ -26,23 +18,6 @@ var (
 	weekdayAndDate = regexp.MustCompile(`^(?:on )?` + weekdayPattern + ` (.+)$`)
 )
 
-// Due is like Future, for a text that is only a time. It also reads the dates that px prints, such as
-// "Mon 2 Jan 2006 15:04 CET".
-func Due(text string, now time.Time) (time.Time, error) {
-	text, weekday := simplify(cutOwnZone(normalize(text), now), now)
-	switch {
-	case !IsTime(text, now):
-		return time.Time{}, ErrSyntax
-	case IsUnclear(text, ""):
-		return time.Time{}, ErrUnclear
-	}
-	at, err := Future(text, now)
-	if err == nil && weekday != "" && weekday != shortWeekday(at) {
-		return time.Time{}, errWeekday
-	}
-	return at, err
-}
-
 // cutOwnZone removes the abbreviation of now's zone, in winter or in summer, from the end of a normalized text.
 func cutOwnZone(text string, now time.Time) string {
 	for _, month := range []time.Month{now.Month(), time.January, time.July} {
@@ -52,9 +27,10 @@ func cutOwnZone(text string, now time.Time) string {
 	return text
 }
 
-// simplify rewrites a normalized text in a form that parse reads. It removes a weekday that precedes a date, and
-// returns its first three letters.
+// simplify rewrites a text in a form that parse reads, also the dates that px prints, such as "Mon 2 Jan 2006 15:04 CET". It
+// removes a weekday that precedes a date, and returns its first three letters.
 func simplify(text string, now time.Time) (simple, weekday string) {
+	text = cutOwnZone(normalize(text), now)
 	text = isoDateTime.ReplaceAllString(text, "$1 $2")
 	text = hourLast.ReplaceAllString(text, "$1:00")
 	text = hourFirst.ReplaceAllString(text, "$1:00 $2")
