@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
+	"time"
 	_ "time/tzdata" // for systems without zone files
 
 	_ "golang.org/x/crypto/x509roots/fallback" // for systems without CA certificates
@@ -14,6 +16,7 @@ import (
 	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/resources/zones"
 )
 
 // Exit codes.
@@ -25,12 +28,21 @@ const (
 
 func main() {
 	service.LimitMemory()
+	loadLocalZone()
 	ctx, editing := tui.WithEditor(context.Background())
 	ctx, cancel := service.WithSignals(ctx, editing, exitInterrupted)
 	defer cancel()
 	err := cmdline.Run(ctx, newApp(), os.Args)
 	if code := exitCode(ctx, err, os.Stderr); code != 0 {
 		os.Exit(code)
+	}
+}
+
+// loadLocalZone applies the variable TZ again. The TOML library reads the local zone while it is initialized, before
+// time/tzdata has registered its copy, which leaves a system without zone files in UTC.
+func loadLocalZone() {
+	if zone := zones.Load(strings.TrimPrefix(os.Getenv("TZ"), ":")); zone != nil {
+		time.Local = zone
 	}
 }
 

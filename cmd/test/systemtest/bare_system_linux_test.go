@@ -40,7 +40,7 @@ func onBareSystem(t *testing.T, prepare string, args ...string) *exec.Cmd {
 		eval "$0"
 		exec "$@"`
 	cmd := exec.Command("unshare", append([]string{"-rm", "sh", "-ec", script, prepare, pxBinary()}, args...)...)
-	cmd.Env = append(os.Environ(), "SSL_CERT_FILE=", "SSL_CERT_DIR=", "ZONEINFO=")
+	cmd.Env = append(os.Environ(), "SSL_CERT_FILE=", "SSL_CERT_DIR=", "ZONEINFO=", "GOROOT=/nonexistent") // Go has zone files too.
 	return cmd
 }
 
