@@ -86,7 +86,7 @@ type Program interface {
 // shown, and the caller may keep the line for correction.
 func Run(p Program, typed string) bool {
 	line, err := syntax.Parse(typed)
-	if err != nil {
+	if err := cmp.Or(err, line.CheckFlags()); err != nil {
 		p.Say("%v", err)
 		return false
 	}

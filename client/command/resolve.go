@@ -88,6 +88,9 @@ func (r Resolver) resolve(typed string, sight pending.Sight) pending.Intent {
 	if err != nil {
 		return pending.Intent{} // Run reports the error. A command is unknown until its last letter is typed.
 	}
+	if err := line.CheckFlags(); err != nil {
+		return pending.Intent{Does: err.Error()} // Run rejects the line, which then stays in the input.
+	}
 	if rest, isForSelection := strings.CutPrefix(line.Args, UnknownNumber); isForSelection && line.TakesMessage() {
 		if sight.Selected == 0 {
 			return refusal("select the message again")
