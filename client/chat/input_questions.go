@@ -1,6 +1,9 @@
 package chat
 
-import "positivity-exchange/client/state/pending"
+import (
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state/pending"
+)
 
 // A line with two readings waits for the user's choice. This file handles the keys of that question.
 
@@ -61,4 +64,12 @@ func (q *Input) Cancel() bool {
 		q.Return()
 	}
 	return true
+}
+
+// AwaitsAnswer reports whether the open question keeps a line from being entered. The line may be a reply such as "y",
+// which must never be posted. A front end still enters the lines that the user completed before the question appeared.
+func (q *Input) AwaitsAnswer(line string) bool {
+	_, isOpen := q.st.Pending.Destination().Question()
+	parsed, _ := syntax.Parse(line)
+	return isOpen && (parsed.Row().Runs != syntax.Anywhere || parsed.HasText())
 }

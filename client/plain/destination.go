@@ -1,6 +1,8 @@
 package plain
 
 import (
+	"time"
+
 	"cmp"
 	"strings"
 
@@ -17,6 +19,7 @@ type announcements struct {
 	isRoomless bool                 // the user was told to choose a room
 	failure    *pending.Destination // the destination that has failed
 	question   string               // the open question, and its line
+	askedAt    time.Time            // when that question was printed
 	externals  string               // the active room, and the notice of announceExternals
 	isOutage   bool                 // an interactive user was told of the current outage
 	rejected   map[string]bool      // the IDs and texts of the rejected messages
@@ -63,6 +66,7 @@ func (p *lineClient) printQuestion(question pending.Intent) {
 		return
 	}
 	p.announced.question, p.announced.room = question.Does+question.Typed, ""
+	p.announced.askedAt = time.Now()
 	p.say("%s", question.Does)
 	for i, option := range question.Options {
 		p.say("/%d %s", i+1, option.Label)

@@ -21,11 +21,15 @@ import (
 // The controller accepts a line at any time, but the output must follow the order of the input. This file passes on one
 // line at a time, and decides when that line has finished.
 
+// maxTypedAhead is how many lines are read while the client is busy, which records when the user has entered them.
+const maxTypedAhead = 64
+
 // lineInput is the progress of the input.
 type lineInput struct {
-	number  int      // of the last line that was read
-	skipped int      // number of the last discarded line, whose remaining parts are discarded too
-	held    []string // the lines that are entered before any more are read
+	number  int       // of the last line that was read
+	arrived time.Time // when that line was entered
+	skipped int       // number of the last discarded line, whose remaining parts are discarded too
+	held    []string  // the lines that are entered before any more are read
 
 	task      *chat.Task       // the requests of the last line, or of the start
 	timeout   <-chan time.Time // ends an interactive user's wait for that task; nil in a script
@@ -89,7 +93,7 @@ func (p *lineClient) hasWaitingLines() bool {
 // handleLine prepares an input line, which may be a part of a long one, for enterHeld.
 func (p *lineClient) handleLine(line textio.InputLine) {
 	p.chat.RecordInput()
-	p.input.number = line.Number
+	p.input.number, p.input.arrived = line.Number, line.At
 	isCommand := strings.HasPrefix(line.Text, "/") && !strings.HasPrefix(line.Text, "//")
 	switch {
 	case comms.IsBlank(line.Text):
@@ -132,6 +136,10 @@ func (p *lineClient) enter(line string) {
 	digits, hasSlash := strings.CutPrefix(strings.TrimRight(line, " "), "/")
 	if number, err := strconv.Atoi(digits); err == nil && hasSlash && isAsking {
 		p.answer(number, len(question.Options))
+		return
+	}
+	if input.AwaitsAnswer(line) && p.input.arrived.After(p.announced.askedAt) {
+		p.say("not sent; answer the question first, with /1 to /%d", len(question.Options))
 		return
 	}
 	if isAsking && command.NeedsDestination(line) {

@@ -66,7 +66,7 @@ func Run(ctx context.Context, opts Options) error {
 	ctx, cancel := context.WithCancel(ctx)
 	// A terminal read cannot be interrupted, so the reading goroutine may live until the process exits.
 	defer cancel()
-	lines := make(chan textio.InputLine)
+	lines := make(chan textio.InputLine, maxTypedAhead)
 	var readErr error // set once lines is closed
 	go func() {
 		defer close(lines)

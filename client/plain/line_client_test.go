@@ -547,6 +547,28 @@ func TestPlainAsksAndHoldsLaterLines(t *testing.T) {
 	}
 }
 
+func TestPlainPostsNoReplyToAQuestion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", "tea")
+		ctx, s := f.Session(t)
+		var out strings.Builder
+		in, keyboard := io.Pipe()
+		go func() {
+			defer keyboard.Close()
+			for _, typed := range []string{"/topic #tea\nbefore\n", "y\n", "/3\n"} {
+				io.WriteString(keyboard, typed)
+				time.Sleep(time.Second)
+			}
+		}()
+		if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out}); err != nil {
+			t.Errorf("ended with %v", err)
+		}
+		if got := f.Texts(); !slices.Equal(got, []string{"before"}) || !strings.Contains(out.String(), "answer the question first") {
+			t.Errorf("posted %q, want only the line from before the question:\n%s", got, out.String())
+		}
+	})
+}
+
 func TestScriptEndsAfterAUsageErrorThatLeadsElsewhere(t *testing.T) {
 	for _, line := range []string{"/dm", "/dm ada hello", "/create Bad_Name", "/private Bad_Name"} {
 		synctest.Test(t, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"positivity-exchange/client/parts"
@@ -21,6 +22,8 @@ type InputLine struct {
 	Text   string // valid message text, unless blank
 	Part   int    // index of this part within the line
 	More   bool   // another part of the line follows
+
+	At time.Time // when the line arrived
 }
 
 // ReadLines sends the lines of from to lines until from or ctx ends. Every line is sanitized to the valid UTF-8 text
@@ -35,7 +38,11 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 	shown := lineReader{in: bufio.NewReader(textfile.NewCRReader(in))}
 	for line := (InputLine{Number: 1}); ; {
 		if err == nil {
+			hasArrived := shown.in.Buffered() > 0
 			line.Text, line.More, err = shown.next()
+			if !hasArrived {
+				line.At = time.Now()
+			}
 		}
 		if errors.Is(err, io.EOF) {
 			return nil

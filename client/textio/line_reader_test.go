@@ -108,7 +108,7 @@ func TestOverlongLinesAreCut(t *testing.T) {
 		"one letter with its marks": {"e" + strings.Repeat("\u0301", limit), 3, "\u0301"},
 	} {
 		lines, err := readAll(t, strings.NewReader(c.line+"\r\nnext\n"))
-		if err != nil || len(lines) != c.parts+1 || lines[c.parts] != (InputLine{Number: 2, Text: "next"}) {
+		if err != nil || len(lines) != c.parts+1 || lines[c.parts] != (InputLine{Number: 2, Text: "next", At: lines[c.parts].At}) {
 			t.Fatalf("%s: %d lines, %v", name, len(lines), err)
 		}
 		var whole strings.Builder

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -25,6 +24,9 @@ type burstQuestion struct {
 	readings   []reading
 	picked     int  // counted from 1; 0 if none
 	isAboutEsc bool // an ESC preceded the first waiting event
+	mayBeRead  bool // the user has paused for readingTime since the question appeared
+
+	lastKeyAt time.Time // when the newest key that the question has queued arrived; zero if there is none
 }
 
 // reading is an answer to a burstQuestion.
@@ -46,9 +48,8 @@ func withAlt(key *tcell.EventKey) *tcell.EventKey {
 	return term.ToLatinKey(tcell.NewEventKey(key.Key(), key.Rune(), key.Modifiers()|tcell.ModAlt))
 }
 
-// resolveEscOrAlt handles an ESC before the first waiting event. If Esc has nothing to close, it stands for Alt anyway,
-// except before a slash. The usual keys for a draft or a selected message need no question either. But a letter that
-// may begin a word always needs one, unless it opens a list, which it also does when typed slowly after Esc.
+// resolveEscOrAlt handles an ESC before the first waiting event. It asks if that key is a shortcut with Alt, except for the
+// usual keys for a draft when no text follows them.
 func (a *app) resolveEscOrAlt(isInText bool) {
 	q := &a.ahead
 	key, isKey := q.events[0].(*tcell.EventKey)
@@ -61,42 +62,40 @@ func (a *app) resolveEscOrAlt(isInText bool) {
 		q.events = slices.Insert(q.events, 0, tcell.Event(tcell.NewEventKey(tcell.KeyEscape, 0, tcell.ModNone)))
 	}}
 	st := &a.st
-	closes := st.Overlay != state.OverlayNone || st.Pending.Destination() != nil || st.Chosen != 0 || st.Search != "" ||
-		a.inThread() || a.showsList()
 	act, isBound := a.keys.find(shortcut)
 	editsDraft := (editsLine(act.name) || act.name == "newline") && !st.Draft().Empty() && st.Chosen == 0
-	opensThread := act.name == "thread" && !a.inThread()
-	isExpected := (editsDraft || opensThread) && st.Overlay == state.OverlayNone && st.Pending.Destination() == nil
-	mayBeginWord := isInText && !opensList(act.name) && !unicode.IsDigit(key.Rune())
+	isExpected := editsDraft && st.Overlay == state.OverlayNone && st.Pending.Destination() == nil
 	switch {
-	case st.Page != state.PageChat, isExpected && !mayBeginWord:
+	case st.Page != state.PageChat, isExpected && !isInText:
 		asAlt.apply()
 	case !isBound:
 		asEsc.apply()
-	case closes, key.Rune() == '/', mayBeginWord:
-		q.question = burstQuestion{readings: []reading{asEsc, asAlt}, isAboutEsc: true}
 	default:
-		asAlt.apply()
+		q.question = burstQuestion{readings: []reading{asEsc, asAlt}, isAboutEsc: true}
 	}
 }
 
-// answerBurstQuestion reports whether the open question has consumed an event. Typing on never answers.
-func (a *app) answerBurstQuestion(e tcell.Event) bool {
+// answerBurstQuestion returns the event to queue, or nil if the open question has consumed it. Typing on never answers.
+func (a *app) answerBurstQuestion(e tcell.Event) tcell.Event {
 	q, waiting := &a.ahead.question, a.ahead.events
+	if _, isMouse := e.(*tcell.EventMouse); isMouse {
+		return nil
+	}
 	key, isKey := e.(*tcell.EventKey)
 	if !isKey || a.ahead.isInPaste || len(waiting) == 0 {
-		_, isMouse := e.(*tcell.EventMouse)
-		return isMouse
+		return e
 	}
 	if key.Rune() == term.BurstRune { // One answer covers all parts of a slow paste.
-		return true
+		return nil
 	}
-	hasPaused := e.When().Sub(waiting[len(waiting)-1].When()) >= readingTime
+	last := cmp.Or(q.lastKeyAt, waiting[len(waiting)-1].When())
+	hasPaused := e.When().Sub(last) >= readingTime
+	q.mayBeRead = q.mayBeRead || hasPaused
 	canPick := hasPaused && key.Modifiers() == tcell.ModNone
 	switch act, _ := a.keys.find(term.ToLatinKey(key)); {
 	case act.name == "quit":
 		a.abandonWaitingInput()
-		return false
+		return e
 	case act.name == "interrupt", hasPaused && key.Key() == tcell.KeyEscape:
 		a.abandonWaitingInput()
 	case canPick && key.Key() == tcell.KeyDown:
@@ -106,11 +105,14 @@ func (a *app) answerBurstQuestion(e tcell.Event) bool {
 	case q.picked > 0 && key.Key() == tcell.KeyEnter:
 		q.readings[q.picked-1].apply()
 		*q = burstQuestion{}
+	case q.mayBeRead && act.name == "send": // The text may be a reply to the question, so it stays in the draft.
+		q.lastKeyAt = e.When()
+		return tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModAlt)
 	default:
-		q.picked = 0
-		return false
+		q.picked, q.lastKeyAt = 0, e.When()
+		return e
 	}
-	return true
+	return nil
 }
 
 // typedAheadRows returns the start and the end of the waiting text.

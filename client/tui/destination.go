@@ -40,7 +40,7 @@ func (a *app) inputNote(intent pending.Intent, w int) string {
 	case intent.Does != "" && a.queryInput() == nil && !a.ahead.question.isOpen():
 		return intent.Does
 	case isAsking, a.ahead.question.isOpen():
-		return "↑ ↓ select · Enter confirms" + a.view().Hint(" · ", "clear", "cancels")
+		return a.questionHint()
 	case d.Phase() == pending.PhaseFailed && a.st.IsWithoutRoom():
 		return a.view().Hint("", "clear", "closes this")
 	case d.Phase() == pending.PhaseFailed:
@@ -61,6 +61,15 @@ func (a *app) inputNote(intent pending.Intent, w int) string {
 		return "private"
 	}
 	return ""
+}
+
+// followsQuestion reports whether the key that is running arrived after the open question was drawn.
+func (a *app) followsQuestion() bool {
+	return !a.drawn.questionSince.IsZero() && !a.ahead.lastAt.Before(a.drawn.questionSince)
+}
+
+func (a *app) questionHint() string {
+	return "↑ ↓ select · Enter confirms" + a.view().Hint(" · ", "clear", "cancels")
 }
 
 // pendingRows returns at most maxRows rows of w columns: the scheduled messages, the text that was not sent, the

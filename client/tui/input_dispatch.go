@@ -170,15 +170,7 @@ func (a *app) handleCopyModeKey(e *tcell.EventKey) {
 
 // handleChatKey handles a key on the chat page: it inserts a character or runs the key's action.
 func (a *app) handleChatKey(e *tcell.EventKey) {
-	a.settleAltShortcut(e)
-	if e.Key() != tcell.KeyEscape && !a.altPrefixPending() { // Esc dismisses the notice before it can stand for Alt.
-		a.chat.ExpireUndo()
-	}
-	e, ok := a.applyAltPrefix(e)
-	if !ok {
-		return
-	}
-	a.alt.hadNotice = a.st.Notice != ""
+	a.chat.ExpireUndo()
 	a.st.Notice, a.drawn.noticeSince = "", time.Time{}
 	name := term.KeyName(e)
 	switch {
@@ -192,6 +184,24 @@ func (a *app) handleChatKey(e *tcell.EventKey) {
 		if act, ok := a.keys.find(e); ok {
 			act.run(a)
 		}
+	}
+}
+
+// handleEscKey cancels a question or a destination, or else closes the list, or else ends the search and clears the
+// selection, or else closes the thread.
+func (a *app) handleEscKey() {
+	if a.chat.Input().Cancel() {
+		return
+	}
+	if a.showsList() && a.st.Chosen == 0 {
+		a.chat.CloseList()
+		return
+	}
+	closes := a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()
+	a.chat.Selection().Clear()
+	a.chat.Search().End()
+	if (!closes && a.inThread()) || a.chat.Input().IsOpeningThread() {
+		a.chat.Input().CloseThread()
 	}
 }
 

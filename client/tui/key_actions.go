@@ -78,7 +78,8 @@ func actionGroups() []actionGroup {
 		}},
 		{syntax.ForYou, []action{
 			{"help", []string{"F1"}, "help (also ?); ?? types a ?", func(a *app) { a.Help("") }},
-			{"clear", []string{"Esc"}, "cancel; Esc then K is Alt-K", (*app).handleEscKey},
+			{"clear", []string{"Esc"}, "cancel or close", (*app).handleEscKey},
+			{prefixAction, []string{"Ctrl-O"}, "add Alt to the next key", func(a *app) { a.isPrefixed = true }},
 			{"interrupt", []string{"Ctrl-C"}, "clear the line; twice: quit", (*app).clearLineOrQuit},
 			{"suspend", []string{"Ctrl-Z"}, "suspend; fg resumes", (*app).suspend},
 			{"quit", []string{"Ctrl-Q"}, "quit; drafts are saved", (*app).Quit},

@@ -1,8 +1,6 @@
 package tui
 
 import (
-	"time"
-
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client/command"
@@ -35,7 +33,6 @@ func (a *app) handleMouse(e *tcell.EventMouse) {
 	case b&tcell.Button1 != 0 && y >= a.drawn.pendingTop && y < a.canvas.Height-1:
 		a.pickAt(y - a.drawn.pendingTop)
 	case b&tcell.Button1 != 0 && y == a.canvas.Height-1:
-		a.alt.escPressedAt = time.Time{}
 		a.handleStatusLineClick(x)
 	case b&tcell.Button1 != 0 && x < a.drawn.columns.Rooms && y < len(rooms) && rooms[y] != "":
 		a.chat.Open(rooms[y])

@@ -36,10 +36,9 @@ func (a *app) configureKeyboard() {
 	keys.SetInList(isAsking || a.queryInput() != nil)
 }
 
-// undoEscKey undoes an Esc that has turned out to be the start of a sequence: the next key is not pressed with Alt,
-// and the help, the palette or the copy mode that it has closed is open again.
+// undoEscKey undoes an Esc that has turned out to be the start of a sequence: the help, the palette or the copy mode that
+// it has closed is open again.
 func (a *app) undoEscKey() {
-	a.alt.escPressedAt = time.Time{}
 	switch closed := a.overlayAtLastKey; closed {
 	case state.OverlayHelp, state.OverlayPalette, state.OverlayBare:
 		a.st.Overlay = closed

@@ -16,6 +16,10 @@ import (
 // sendSlowly passes chunks of terminal input through a keyboard and tcell's parser to the app, with a gap after each.
 // It returns the background colour that the keyboard found.
 func sendSlowly(t *testing.T, a *app, escapeDelay, gap time.Duration, chunks ...string) (background tcell.Color) {
+	return sendWithPauses(t, a, escapeDelay, func() time.Duration { return gap }, chunks...)
+}
+
+func sendWithPauses(t *testing.T, a *app, escapeDelay time.Duration, pause func() time.Duration, chunks ...string) (background tcell.Color) {
 	synctest.Test(t, func(*testing.T) {
 		r, w := io.Pipe()
 		terminal, err := new(term.Terminals).Open(struct {
@@ -31,7 +35,7 @@ func sendSlowly(t *testing.T, a *app, escapeDelay, gap time.Duration, chunks ...
 			defer w.Close()
 			for _, chunk := range chunks {
 				io.WriteString(w, chunk)
-				time.Sleep(gap)
+				time.Sleep(pause())
 			}
 		}()
 		k.OnBackground = func(c tcell.Color) { background = c }
@@ -78,12 +82,13 @@ func TestSplitSequencesActAsWholeOnes(t *testing.T) {
 				check(gap, c.sequence[:at], c.sequence[at:])
 			}
 		}
-		check(200*time.Millisecond, strings.Split(c.sequence, "")...)
+		// A single character after Esc was typed, so the second part has two.
+		check(200*time.Millisecond, append([]string{c.sequence[:1], c.sequence[1:3]}, strings.Split(c.sequence[3:], "")...)...)
 	}
 }
 
 func TestTextAfterEscStaysText(t *testing.T) {
-	for _, text := range []string{"[x] done", "[1] see", "OK", "[", "O", "]12:30"} {
+	for _, text := range []string{"[x] done", "[1] see", "[Draft] one", "OK", "OAuth", "[", "O", "]12:30"} {
 		for _, chunks := range [][]string{{text}, strings.Split(text, "")} {
 			st := chatState()
 			st.Overlay = state.OverlayHelp

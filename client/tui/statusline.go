@@ -44,12 +44,12 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	if a.st.Paste.Arriving {
 		return []string{"pasting · Ctrl-C stops"}
 	}
+	width := statusWidth(w)
+	if a.isPrefixed {
+		return []string{a.prefixHint(width)}
+	}
 	if rows := a.noticeRows(w, maxRows); rows != nil {
 		return rows
-	}
-	width := statusWidth(w)
-	if a.altPrefixPending() {
-		return []string{a.altHint(width)}
 	}
 	if a.st.Chosen != 0 && a.st.Overlay == state.OverlayNone {
 		return []string{canvas.Shorten(a.selectionHint(width), width)}

@@ -46,7 +46,11 @@ func (a *app) receive(e tcell.Event) {
 	}
 	switch e.(type) {
 	case *tcell.EventKey, *tcell.EventPaste, *tcell.EventMouse:
-		if !a.ahead.question.isOpen() || !a.answerBurstQuestion(e) {
+		e = a.applyPrefix(e)
+		if e != nil && a.ahead.question.isOpen() {
+			e = a.answerBurstQuestion(e)
+		}
+		if e != nil {
 			a.ahead.events = append(a.ahead.events, e)
 		}
 	default:
@@ -194,7 +198,8 @@ func (a *app) mayLeadElsewhere() bool {
 }
 
 func changesPlace(action string) bool {
-	return opensList(action) || strings.HasPrefix(action, "room-") || movesOn(action)
+	opensList := slices.Contains([]string{"palette", "mentions", "search", "find", "bare"}, action)
+	return opensList || strings.HasPrefix(action, "room-") || movesOn(action)
 }
 
 // movesOn reports whether the room that an action opens depends on the current one.

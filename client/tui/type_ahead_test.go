@@ -96,6 +96,21 @@ func TestEscAndAWordAfterASelectionAsk(t *testing.T) {
 	})
 }
 
+func TestOnlyLinesFromBeforeAQuestionWaitBehindIt(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, User: "ada"}.Open("go"))
+	defer s.Fini()
+	a.receiveKeys("/topic #tea\rbefore\r")
+	a.receiveKeys("y\r")
+	a.draw()
+	if want := "answer the question first"; !strings.Contains(dump(s), want) {
+		t.Errorf("want %q in:\n%s", want, dump(s))
+	}
+	a.receiveKeys("\x1b[27u")
+	if waiting := a.st.Current().Waiting; len(waiting) != 1 || waiting[0].Content != "before" || a.st.Draft().String() != "y" {
+		t.Errorf("got the messages %+v and the draft %q, want only the earlier line, and the draft y", waiting, a.st.Draft().String())
+	}
+}
+
 func TestBurstsLoseNoText(t *testing.T) {
 	const (
 		lines, escOrAlt = string(term.BurstRune) + "a\rb", string(term.EscOrAltRune)
@@ -107,11 +122,15 @@ func TestBurstsLoseNoText(t *testing.T) {
 		"typed":                  {lines + "|c|" + down + "\r", "a", "bc", ""},
 		"pasted":                 {lines + "|cx\x7f|" + down + down + "\r", "", "a\nbc", ""},
 		"typing on is no answer": {lines + down + "\r|\r|c\r", "", "a\nb\n\nc", ""},
+		"a reply is not posted":  {lines + "\r|typed\r|" + down + "\r", "ab", "typed\n", ""},
 		"a paste is no answer":   {lines + "|" + down + "\x1b[200~\r\x03c\x1b[201~", "", "a\nb\nc", ""},
 		"cancelled":              {"x " + lines + "|" + esc + "c", "", "x a\nbc", ""},
 		"interrupted":            {lines + "\x03", "", "a\nb", ""},
 		"cancelled, with a room": {lines + "\r/dm bob\rc|" + esc + "\r", "", "", "a\nb\n/dm bob\nc"},
-		"Alt and a digit":        {string(term.EscOrAltInTextRune) + "1hi\r", "hi", "", ""},
+		"Alt and a digit":        {string(term.EscOrAltInTextRune) + "1hi\r|" + down + down + "\r", "hi", "", ""},
+		"Esc and a digit":        {string(term.EscOrAltInTextRune) + "1st\r|" + down + "\r", "1st", "", ""},
+		"Esc, and no finder":     {string(term.EscOrAltInTextRune) + "good\r|" + down + "\r", "good", "", ""},
+		"Esc ends the burst":     {"x\r" + escOrAlt + "a| b|" + down + "\r", "x", "a b", ""},
 		"Alt":                    {"b" + escOrAlt + "ba", "", "ab", ""},
 		"Esc before text":        {escOrAlt + "ok\r", "ok", "", ""},
 		"Esc before a word":      {string(term.EscOrAltInTextRune) + "hello\r", "", "hello", ""},

@@ -28,7 +28,7 @@ const (
 
 const (
 	altWait        = 50 * time.Millisecond  // a character that follows ESC this soon was pressed with Alt
-	introducerWait = 300 * time.Millisecond // how long a "[", "O" or "]" after Esc is held for the rest of a sequence
+	introducerWait = 300 * time.Millisecond // how long a further part of a split sequence is held for the rest
 	retractWindow  = 5 * time.Second        // how long an ambiguous key can still be retracted
 	maxSequence    = 256                    // maximum length of an incomplete sequence in bytes; a longer one is passed on unchanged
 )
@@ -46,8 +46,10 @@ var (
 		`(?:\x03|\x1b\[(?:(?:\d+:\d*:)?99;(?:5|69|133|197)u|27;5;(?:99|67)~|67;\d+;3;1;[\d;]*_))(?:[\x03\x11]|\x1b\[[\d:;]*[u~_])*$`)
 
 	// knownStart matches input that starts with a sequence that terminals send, and incompleteStart input that may
-	// become one. Both are narrow, because text that is typed after Esc, such as "[x]" or "OK", must stay text.
-	knownStart      = regexp.MustCompile(`^\x1b(?:\[(?:[A-DFHIOZ]|\d\d?[$^@]|\[[A-E]|[<?>]?\d[\d:;]*\$?[A-FHMP-Scmtuy~_])|O[A-DFHP-S]|\]\d+;rgb)`)
+	// become one. Both are narrow, because text that is typed after Esc, such as "[x]" or "OK", must stay text. For
+	// the same reason, no text may follow a sequence of two characters, as in "[Draft]" or "OAuth".
+	knownStart      = regexp.MustCompile(`^\x1b(?:(?:\[[A-DFHIOZ]|O[A-DFHP-S])(?:$|\x1b)|` +
+		`\[(?:\d\d?[$^@]|\[[A-E]|[<?>]?\d[\d:;]*\$?[A-FHMP-Scmtuy~_])|\]\d+;rgb)`)
 	incompleteStart = regexp.MustCompile(`^\x1b(?:\[(?:\[|[<?>]?[\d:;]*|\?[\d;]*\$)|O|\](?:\d+(?:;(?:rg?)?)?)?)$`)
 )
 
@@ -141,8 +143,11 @@ func (k *Keyboard) frameKeys(read []byte) (keys, rest []byte) {
 }
 
 // joinSplitSequence prepends start, the possible beginning of an escape sequence, to the input in read if together they
-// form a known sequence. It may read further input to find out.
+// form a known sequence. It may read further input to find out. A single character after Esc was typed.
 func (k *Keyboard) joinSplitSequence(start string, read []byte) (all []byte, joined bool) {
+	if start == "\x1b" && len(read) == 1 {
+		return read, false
+	}
 	all = append([]byte(start), read...)
 	for arrived := true; arrived && len(all) <= maxSequence && incompleteStart.Match(all); {
 		all, arrived = k.readRawWithin(all, introducerWait)

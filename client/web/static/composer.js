@@ -2,7 +2,7 @@
 /** @import {Entry, MessageRef, Reply} from '../protocol.js' */
 import {attachedElsewhere, attachedIn, postWithFiles, showAttachments} from './attachments.js'
 import {
-	carriesText, escapePaste, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn, placeIn,
+	carriesText, escapePaste, hasText, isCommand, isIncomplete, isRepeatable, mayMeanLastMessage, needsNoRoom, panelIn, placeIn,
 } from './commands.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
 import {cancel, openWith} from './destination.js'
@@ -14,7 +14,7 @@ import {isConverting, isInCodeBlock} from './formatting.js'
 import {describe, describedLine, handleIntentKey, hasRows, sight} from './intent.js'
 import {choose, closeThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
-import {answer, discard, failEntries, newEntry, notOpened, onAnswer, post, run} from './outbox.js'
+import {answer, discard, failEntries, newEntry, notOpened, onAnswer, post, questions, run} from './outbox.js'
 import {
 	changeEntry, changeFor, findOwn, impliedMessage, isSameMessage, isSureTarget, lastOwnMessage, noteSubmitted, previousEntry,
 	questionAbout,
@@ -79,6 +79,18 @@ const withTime = message => ({...message, time: Number(messageOf(message.seq)?.d
 function noteDraftRoot() {
 	if (!input.value || !state.inThread || !state.thread?.user) draftRoot = null
 	else if (draftRoot?.seq !== state.thread.seq) draftRoot = withTime(state.thread)
+}
+
+/**
+ * submitUnlessAsked keeps a text in the input while a question is open, because it may be a reply such as "y".
+ * chat.Input.AwaitsAnswer has the same rule for the terminal.
+ * @param {Event} e is not trusted if type_ahead.js replays it, and then precedes the question
+ */
+function submitUnlessAsked(e) {
+	const text = input.value.trim()
+	const mayBeReply = !!text && (!needsNoRoom(text) || hasText(text))
+	if (mayBeReply && e.isTrusted && questions().length) showNotice('Not sent: answer the question first, by choosing one of its options.')
+	else submit()
 }
 
 function submit() {
@@ -241,14 +253,14 @@ input.addEventListener('keydown', e => {
 	else if (e.key === 'Escape' && state.failure) choose(state.origin)
 	else if (e.key === 'Escape' && state.thread) closeThread()
 	else if (e.key === 'Escape') goToEnd()
-	else if (e.key === 'Enter' && !e.shiftKey && enterSends) submit()
+	else if (e.key === 'Enter' && !e.shiftKey && enterSends) submitUnlessAsked(e)
 	else if (e.key === 'PageUp' || e.key === 'PageDown') scrollByPages(e.key === 'PageUp' ? -1 : 1)
 	else return
 	e.preventDefault()
 })
 $('composer').addEventListener('submit', e => {
 	e.preventDefault()
-	submit()
+	submitUnlessAsked(e)
 })
 $('send').addEventListener('click', defersSending)
 // The input keeps the focus, so a phone's keyboard stays open, and the next space does not press the button again.

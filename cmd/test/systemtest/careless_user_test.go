@@ -215,6 +215,9 @@ func (u *carelessUser) typeOn() (texts []*writtenText) {
 			u.post(anyOf(u, "bob", "ps42"), anyOf[place](u, "#general", "#tea", "@bob,ps42"), "news")
 		}
 		texts = append(texts, u.say())
+		if s := u.look(); s.Question != "" { // The line may have stayed in the input.
+			break
+		}
 	}
 	return texts
 }
@@ -291,6 +294,22 @@ func (u *carelessUser) awaitQuestion(text string) bool {
 // cancel presses Esc on a question.
 func (u *carelessUser) cancel() {
 	u.t.Helper()
-	u.presses(keyEscape)
+	u.closeQuestion(func() { u.presses(keyEscape) })
+}
+
+func (u *carelessUser) choose(option string) {
+	u.t.Helper()
+	u.closeQuestion(func() { u.desk.choose(option) })
+}
+
+// closeQuestion calls answer, and then enters again the line that the question has kept in the input.
+func (u *carelessUser) closeQuestion(answer func()) {
+	u.t.Helper()
+	kept := u.look().Input
+	answer()
 	u.awaitSight("the end of the question", func(s sight) bool { return s.Question == "" })
+	if kept != "" {
+		u.presses(keyClear)
+		u.enter("%s", kept)
+	}
 }

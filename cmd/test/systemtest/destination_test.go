@@ -26,7 +26,7 @@ func TestDestinationInLineMode(t *testing.T) {
 	testlevel.System(t)
 	needScreen := []string{ // Line mode has no finder, and cannot put a draft aside.
 		"Esc does not take the draft along", "Esc restores the old room's draft", "a draft stays with the first place",
-		"a place opens while the finder is open",
+		"a place opens while the finder is open", "a reply to a question stays in the input",
 	}
 	for _, transitions := range destinationTable() {
 		if !slices.Contains(needScreen, transitions.name) {
@@ -179,16 +179,33 @@ func destinationTable() []transitions {
 		}, map[string]place{"m1.": "#tea"}},
 
 		{"a question about the recipient is answered", []transition{
-			{enters("/dm priya j1."), asking, ""},
+			{linkStalls, "#general", ""},
+			{enters("/dm priya j1."), opening, ""},
+			{enters("j2."), opening, ""},
+			{serverAnswers, asking, ""},
 			{presses(keyEnter), asking, ""},
-			{presses(keyDown), asking, ""},
-			{enters("j2."), asking, ""},
 			{chooses("ps42"), "@ps42", ""},
 		}, map[string]place{"j1.": "@ps42", "j2.": "@ps42"}},
 
+		{"a reply to a question stays in the input", []transition{
+			{enters("/topic #tea"), asking, ""},
+			{enters("q1."), asking, "q1."},
+			{presses(keyEnter), asking, "q1."},
+			{presses(keyEscape), "#general", "q1."},
+			{enters("q2."), "#general", ""},
+		}, map[string]place{"q1.q2.": "#general"}},
+
+		{"a flag is no name", []transition{
+			{enters("/create --private board"), failed, ""},
+			{enters("r1."), failed, ""},
+			{presses(keyEscape), "#general", ""},
+		}, map[string]place{"r1.": nowhere}},
+
 		{"a question about the recipient is cancelled", []transition{
-			{enters("/dm priya k1."), asking, ""},
-			{enters("k2."), asking, ""},
+			{linkStalls, "#general", ""},
+			{enters("/dm priya k1."), opening, ""},
+			{enters("k2."), opening, ""},
+			{serverAnswers, asking, ""},
 			{presses(keyEscape), failed, ""},
 			{presses(keyEscape), "#general", ""},
 		}, map[string]place{"k1.": nowhere, "k2.": nowhere}},

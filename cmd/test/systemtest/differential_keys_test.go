@@ -87,7 +87,8 @@ func (k keystroke) encode() string {
 	return character
 }
 
-// keyMap returns the keys of each action, and the actions that are available over SSH and do not end the client.
+// keyMap returns the keys of each action, and the actions that work over SSH, and neither end the client nor
+// change the next key.
 func keyMap() (keys map[string][]string, actions []string) {
 	_, list, _ := strings.Cut(tui.SampleConfig(), "default keys:\n")
 	list, _, _ = strings.Cut(list, "\n\n")
@@ -95,7 +96,7 @@ func keyMap() (keys map[string][]string, actions []string) {
 	for line := range strings.Lines(list) {
 		fields := strings.Fields(line)
 		keys[fields[1]] = fields[2:]
-		if !slices.Contains([]string{"quit", "interrupt", "suspend", "editor"}, fields[1]) {
+		if !slices.Contains([]string{"quit", "interrupt", "suspend", "editor", "alt"}, fields[1]) {
 			actions = append(actions, fields[1])
 		}
 	}

@@ -59,7 +59,8 @@ func TestKeysOverABadLinkInTerminal(t *testing.T) {
 	}{
 		"lines only":       {onGateway, linkStalled, "/dm ps42|<Enter>|one|<Enter>", "@ps42: one; asked about several unmarked lines"},
 		"Esc is no Alt":    {onGateway, linkStalled, "<Shift-Up>|<Esc>|/dm ps42 one|<Enter>", "@ps42: one; asked about an ambiguous Esc"},
-		"Alt and a digit":  {onGateway, linkStalled, "/join tea|<Enter>|<Alt-1>|one|<Enter>", "#general: one"},
+		"Alt and a digit":  {onGateway, linkStalled, "/join tea|<Enter>|<Alt-1>|one|<Enter>", "#general: one; asked about an ambiguous Esc"},
+		"the prefix key":   {onGateway, linkStalled, "/join tea|<Enter>|<Ctrl-O>|1|one|<Enter>", "#general: one"},
 		"edits in a burst": {onGateway, linkStalled, edits, "#general: one?!; #general: three"},
 		"thread in a burst": {onGateway, linkStalled, join + "<Shift-Up>|<Alt-T>|one|<Enter>",
 			"#news: one (reply to 4); asked about an ambiguous Esc"},
