@@ -12,13 +12,22 @@ import (
 
 // A phone records in each photo and video where it was taken. This file removes that before an upload, by the same rules
 // as client/web/static/photo.js; one test runs both on the same files. The metadata is overwritten in place, so the
-// pixels, the orientation and the colour profile stay as they are.
+// orientation and the colour profile stay as they are.
+
+const (
+	jpegStart = "\xff\xd8\xff"
+
+	// A C2PA manifest ("Content Credentials") can repeat the location in any encoding, so it is removed whole. These are
+	// the start of its JUMBF box's content, and the type of the box that wraps it in MP4 and HEIC.
+	manifestLabel = "jumdc2pa"
+	manifestUUID  = "uuid\xd8\xfe\xc3\xd6\x1b\x0e\x48\x3c\x92\x97\x58\x28\x87\x7e\xc4\x81"
+)
 
 // The patterns that search a whole file begin with a literal, which makes them fast.
 var (
 	pictureStart = regexp.MustCompile(`(?s)^(RIFF.{1,4}WEBP|.{1,4}ftyp|.{1,4}JXL |II\*\x00|MM\x00\*)`)
 	boxType      = regexp.MustCompile(`^[\w ]{4}$`)
-	placeChunk   = regexp.MustCompile(`^(tEXt|zTXt|iTXt)(XML:com\.adobe\.xmp|Raw profile|exif:GPS)`)
+	placeChunk   = regexp.MustCompile(`^(caBX|(tEXt|zTXt|iTXt)(XML:com\.adobe\.xmp|Raw profile|exif:GPS))`)
 
 	// xmpPlace matches a property after its prefix: an attribute with its value, or the start of an element.
 	// Like sonyPlace, it is compiled on first use, because its long repetitions would delay each start of px.
@@ -41,12 +50,12 @@ func withoutLocation(file []byte) []byte {
 	switch boxes := videoMetadata(file); {
 	case boxes != nil:
 		for _, box := range boxes {
-			clearMetadata(box)
+			clearMetadata(box, extent{0, int64(len(box))})
 		}
 	case bytes.HasPrefix(file, []byte("\x89PNG")):
 		return cleanPNG(file)
-	case bytes.HasPrefix(file, []byte("\xff\xd8\xff")), pictureStart.Match(span(file, 0, 12)):
-		clearMetadata(file)
+	case bytes.HasPrefix(file, []byte(jpegStart)), pictureStart.Match(span(file, 0, 12)):
+		clearMetadata(file, outsidePixels(file)...)
 	}
 	return file
 }
@@ -61,14 +70,14 @@ func span(b []byte, at, size int64) []byte {
 
 // number reads an unsigned integer of up to 8 bytes, or returns 0 beyond the end.
 func number(b []byte, at, size int64, isLittleEndian bool) (n int64) {
-	digits := slices.Clone(span(b, at, size))
+	digits := span(b, at, size)
 	if int64(len(digits)) < size {
 		return 0
 	}
-	if isLittleEndian {
-		slices.Reverse(digits)
-	}
-	for _, digit := range digits {
+	for i, digit := range digits {
+		if isLittleEndian {
+			digit = digits[len(digits)-1-i]
+		}
 		n = n<<8 | int64(digit)
 	}
 	return n
@@ -118,22 +127,62 @@ func videoMetadata(file []byte) (boxes [][]byte) {
 	return boxes
 }
 
-func clearMetadata(b []byte) {
-	for _, tiffHeader := range []string{"II*\x00", "MM\x00*"} { // Exif, in either byte order
-		for at := range occurrences(b, tiffHeader) {
-			clearGPS(b[at:])
+// clearMetadata removes the location from some parts of a file.
+func clearMetadata(file []byte, parts ...extent) {
+	for _, part := range parts {
+		b := file[part.start:part.end]
+		for _, tiffHeader := range []string{"II*\x00", "MM\x00*"} { // Exif, in either byte order
+			for at := range occurrences(b, tiffHeader) {
+				clearGPS(file[part.start+at:]) // Its directories may follow the pixels.
+			}
 		}
+		clearText(b)
+		clearSegmentsAndBoxes(b)
 	}
-	clearXMP(b)
-	for _, match := range sonyPlace().FindAll(b, -1) {
-		blank(match)
-	}
-	// IPTC has the names of places. Its JPEG segment begins with a length that includes itself.
+}
+
+func clearSegmentsAndBoxes(b []byte) {
+	// A JPEG segment begins with a marker, and a length that includes itself. IPTC has the names of places.
 	const iptc = "Photoshop 3.0\x00"
 	for at := range occurrences(b, iptc) {
 		if string(span(b, at-4, 2)) == "\xff\xed" {
 			clear(span(b, at+int64(len(iptc)), number(b, at-2, 2, false)-2-int64(len(iptc))))
 		}
+	}
+	for at := range occurrences(b, "jumb") { // Each segment of a manifest repeats the header of its box.
+		if string(span(b, at-16, 2)) == "\xff\xeb" && string(span(b, at-12, 2)) == "JP" {
+			clear(span(b, at-12, number(b, at-14, 2, false)-2))
+		}
+	}
+	for at := range occurrences(b, manifestUUID) {
+		freeBox(b, at)
+	}
+	for at := range occurrences(b, manifestLabel) {
+		if string(span(b, at-8, 4)) != "jumb" {
+			continue
+		}
+		freeBox(b, at-8)
+		if chunk := span(b, at-20, 4); string(chunk) == "C2PA" { // in WebP
+			copy(chunk, "JUNK")
+		}
+	}
+	for at := range occurrences(b, "loci\x00\x00\x00\x00") { // MP4 has coordinates as numbers in this box.
+		if string(span(b, at-4, 2)) == "\x00\x00" {
+			freeBox(b, at)
+		}
+	}
+}
+
+// freeBox turns a box into padding. at is the offset of its type, which follows its size.
+func freeBox(b []byte, at int64) {
+	clear(span(b, at, number(b, at-4, 4, false)-4))
+	copy(b[at:], "free")
+}
+
+func clearText(b []byte) {
+	clearXMP(b)
+	for _, match := range sonyPlace().FindAll(b, -1) {
+		blank(match)
 	}
 	for _, match := range coordinatesRest.FindAllIndex(b, -1) {
 		start := coordinatesStart.Find(b[max(0, match[0]-7):match[0]])
@@ -141,13 +190,6 @@ func clearMetadata(b []byte) {
 			if '0' <= b[i] && b[i] <= '9' {
 				b[i] = '0'
 			}
-		}
-	}
-	// MP4 has coordinates as numbers in the box "loci", which becomes padding. A box begins with its size.
-	for at := range occurrences(b, "loci\x00\x00\x00\x00") {
-		if string(span(b, at-4, 2)) == "\x00\x00" {
-			clear(span(b, at, number(b, at-2, 2, false)-4))
-			copy(b[at:], "free")
 		}
 	}
 }
@@ -174,35 +216,21 @@ func clearXMP(b []byte) {
 }
 
 // clearGPS empties the GPS directory of a TIFF structure. It changes nothing in other data that begins like one.
-func clearGPS(tiff []byte) {
-	const gpsPointerTag, entrySize, maxEntries = 0x8825, 12, 64
-	typeSizes := []byte{0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8, 4}
-	isLittleEndian := tiff[0] == 'I'
-	short := func(at int64) int64 { return number(tiff, at, 2, isLittleEndian) }
-	long := func(at int64) int64 { return number(tiff, at, 4, isLittleEndian) }
-	entriesOf := func(directory int64) (entries []int64) {
-		for i := int64(0); directory >= 8 && i < short(directory); i++ {
-			entries = append(entries, directory+2+i*entrySize)
-		}
-		return entries
-	}
-	first := entriesOf(long(4))
-	pointer := slices.IndexFunc(first, func(at int64) bool { return short(at) == gpsPointerTag && long(at+4) == 1 })
-	if pointer < 0 {
+func clearGPS(t tiff) {
+	const gpsPointerTag, maxGPSEntries = 0x8825, 64
+	pointer, ok := t.find(t.long(4), gpsPointerTag)
+	directory := t.long(pointer + 8)
+	count := t.short(directory)
+	if !ok || t.long(pointer+4) != 1 || directory < 8 || count == 0 || count > maxGPSEntries {
 		return
 	}
-	directory := long(first[pointer] + 8)
-	entries := entriesOf(directory)
-	if len(entries) == 0 || len(entries) > maxEntries {
-		return
-	}
-	for _, at := range entries {
-		size := number(typeSizes, short(at+2), 1, false) * long(at+4)
-		if size > 4 && size < 4096 { // Smaller values are in the entry.
-			clear(span(tiff, long(at+8), size))
+	for i := range count {
+		entry := directory + 2 + i*entrySize
+		if size := t.typeSize(entry) * t.long(entry+4); size > 4 && size < 4096 { // Smaller values are in the entry.
+			clear(span(t, t.long(entry+8), size))
 		}
 	}
-	clear(span(tiff, directory, int64(2+len(entries)*entrySize)))
+	clear(span(t, directory, 2+count*entrySize))
 }
 
 // cleanPNG returns a cleaned copy of a PNG file. Its chunks have checksums, and may hold metadata in compressed form.
@@ -214,7 +242,7 @@ func cleanPNG(file []byte) []byte {
 		size := overhead + number(rest, 0, 4, false)
 		chunk := span(rest, 0, size)
 		if string(chunk[4:8]) == "eXIf" && int64(len(chunk)) == size {
-			clearMetadata(chunk[8 : size-4])
+			clearMetadata(chunk[:size-4], extent{8, size - 4})
 			binary.BigEndian.PutUint32(chunk[size-4:], crc32.ChecksumIEEE(chunk[4:size-4]))
 		}
 		if !placeChunk.Match(span(chunk, 4, 28)) {

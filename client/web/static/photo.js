@@ -3,22 +3,10 @@
 // The metadata is overwritten in place, so the pixels, the orientation and the colour profile stay as they are, and no
 // offset in the file changes. Exif and XMP are found by their signatures, which works for JPEG, WebP, HEIC, AVIF, JPEG XL
 // and TIFF, and for the further pictures that phones embed in a photo. client/filetransfer/location.go has the same rules.
+import {entrySize, number, outsidePixels, textOf, Tiff} from './pixels.js'
 
 const pictureSignature = /^(\xff\xd8\xff|\x89PNG|RIFF....WEBP|....ftyp|....JXL |II\*\0|MM\0\*)/s
-/** The size of each TIFF field type, in bytes. */
-const typeSizes = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8, 4]
 const gpsPointerTag = 0x8825
-const entrySize = 12
-
-/**
- * textOf returns one character per byte, for searching.
- * @param {Uint8Array} bytes
- */
-function textOf(bytes) {
-	let text = ''
-	for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode(...bytes.subarray(at, at + 8192))
-	return text
-}
 
 /** @param {Blob} blob */
 const bytesOf = async blob => new Uint8Array(await blob.arrayBuffer())
@@ -34,7 +22,7 @@ export async function withoutLocation(file) {
 	if (video) return video
 	const bytes = await bytesOf(file)
 	if (head.startsWith('\x89PNG')) return new Blob(cleanPNG(bytes))
-	if (pictureSignature.test(head)) clearMetadata(bytes)
+	if (pictureSignature.test(head)) clearMetadata(bytes, outsidePixels(bytes))
 	return new Blob([bytes])
 }
 
@@ -65,11 +53,47 @@ async function cleanVideo(file) {
 	return hasMovie ? new Blob(parts) : null
 }
 
-/** @param {Uint8Array} bytes */
-function clearMetadata(bytes) {
-	const text = textOf(bytes)
-	// Exif begins with a TIFF header, in either byte order.
-	for (const {index} of text.matchAll(/II\*\0|MM\0\*/g)) clearGPS(bytes.subarray(index))
+/**
+ * clearMetadata removes the location from some parts of a file.
+ * @param {Uint8Array} file
+ */
+function clearMetadata(file, parts = [{start: 0, end: file.length}]) {
+	for (const {start, end} of parts) {
+		const bytes = file.subarray(start, end)
+		const text = textOf(bytes)
+		// Exif begins with a TIFF header, in either byte order. Its directories may follow the pixels.
+		for (const {index} of text.matchAll(/II\*\0|MM\0\*/g)) clearGPS(new Tiff(file.subarray(start + index)))
+		clearText(bytes, text)
+		clearSegmentsAndBoxes(bytes, text)
+	}
+}
+
+/**
+ * clearSegmentsAndBoxes also removes a C2PA manifest ("Content Credentials"), which can repeat the location in any encoding.
+ * @param {Uint8Array} bytes
+ * @param {string} text of the bytes, which still has the signatures that have been cleared since
+ */
+function clearSegmentsAndBoxes(bytes, text) {
+	// A JPEG segment begins with a marker, and a length that includes itself. IPTC has the names of places. Each segment
+	// of a manifest repeats the header of its box.
+	for (const {index, 0: match} of text.matchAll(/\xff\xed..Photoshop 3\.0\0|\xff\xeb..(?=JP.{10}jumb)/gs)) {
+		if (bytes[index]) bytes.fill(0, index + match.length, index + 2 + number(bytes, index + 2, 2))
+	}
+	// A box begins with its size and its type, and becomes padding. MP4 has coordinates as numbers in the box "loci".
+	const manifestUUID = '\xd8\xfe\xc3\xd6\x1b\x0e\x48\x3c\x92\x97\x58\x28\x87\x7e\xc4\x81'
+	for (const {index} of text.matchAll(new RegExp(`uuid${manifestUUID}|jumb....jumdc2pa|(?<=\0\0..)loci\0{4}`, 'gs'))) {
+		if (!bytes[index]) continue
+		bytes.subarray(index, Math.max(index, index - 4 + number(bytes, index - 4, 4))).fill(0)
+		bytes.set(new TextEncoder().encode('free'), index)
+		if (index >= 12 && text.startsWith('C2PA', index - 12)) bytes.set(new TextEncoder().encode('JUNK'), index - 12) // in WebP
+	}
+}
+
+/**
+ * @param {Uint8Array} bytes
+ * @param {string} text of the bytes
+ */
+function clearText(bytes, text) {
 	// XMP has each property as an attribute or as an element, under any prefix.
 	const name = '[\\w-]{1,40}:(?:GPS\\w*|Gps\\w*|Latitude|Longitude|Longtitude|Location\\w*|Sublocation|City|State|Country\\w*)'
 	const property = new RegExp(`\\s${name}\\s*=\\s*(?:"[^"]{0,500}"|'[^']{0,500}')|<(${name})[\\s>][^]{0,5000}?</\\1>`, 'g')
@@ -78,45 +102,29 @@ function clearMetadata(bytes) {
 	for (const {index, 0: match} of text.matchAll(/<Item name="(?:GPS)?(?:Latitude|Longitude|Altitude)"[^<>]{0,200}\/>/g)) {
 		bytes.fill(0x20, index, index + match.length)
 	}
-	// IPTC has the names of places. Its JPEG segment begins with a length that includes itself.
-	for (const {index, 0: match} of text.matchAll(/\xff\xed..Photoshop 3\.0\0/gs)) {
-		bytes.fill(0, index + match.length, index + 2 + bytes[index + 2] * 256 + bytes[index + 3])
-	}
 	// Videos, including the one in a motion photo, have coordinates such as +48.8577+002.2950/. Drones omit the
 	// leading zeros and the slash.
 	for (const {index, 0: match} of text.matchAll(/[+-]\d{1,6}\.\d{2,20}[+-]\d{1,7}\.\d{2,20}(?:[+-][\d.]{1,20})?/g)) {
 		bytes.set(new TextEncoder().encode(match.replace(/\d/g, '0')), index)
 	}
-	// MP4 has them as numbers in the box "loci", which becomes padding. A box begins with its size.
-	for (const {index} of text.matchAll(/\0\0..loci\0{4}/gs)) {
-		bytes.fill(0, index + 4, index + bytes[index + 2] * 256 + bytes[index + 3])
-		bytes.set(new TextEncoder().encode('free'), index + 4)
-	}
 }
 
 /**
  * clearGPS empties the GPS directory of a TIFF structure. It changes nothing in other data that begins like one.
- * @param {Uint8Array} tiff
+ * @param {Tiff} tiff
  */
 function clearGPS(tiff) {
-	const view = new DataView(tiff.buffer, tiff.byteOffset, tiff.length)
-	const littleEndian = tiff[0] === 0x49
-	/** @param {number} at */
-	const short = at => at + 2 <= tiff.length ? view.getUint16(at, littleEndian) : 0
-	/** @param {number} at */
-	const long = at => at + 4 <= tiff.length ? view.getUint32(at, littleEndian) : 0
-	/** @param {number} directory */
-	const entriesOf = directory => Array.from({length: directory < 8 ? 0 : short(directory)}, (_, i) => directory + 2 + i * entrySize)
-
-	const pointer = entriesOf(long(4)).find(at => short(at) === gpsPointerTag && long(at + 4) === 1)
-	const directory = pointer ? long(pointer + 8) : 0
-	const entries = entriesOf(directory)
-	if (!entries.length || entries.length > 64) return
-	for (const at of entries) {
-		const size = (typeSizes[short(at + 2)] ?? 0) * long(at + 4)
-		if (size > 4 && size < 4096) tiff.fill(0, long(at + 8), long(at + 8) + size) // Smaller values are in the entry.
+	const pointer = tiff.find(tiff.number(4), gpsPointerTag)
+	const directory = tiff.number(pointer + 8)
+	const count = tiff.number(directory, 2)
+	if (!pointer || tiff.number(pointer + 4) !== 1 || directory < 8 || !count || count > 64) return
+	const end = directory + 2 + count * entrySize
+	for (let entry = directory + 2; entry < end; entry += entrySize) {
+		const size = tiff.typeSize(entry) * tiff.number(entry + 4)
+		const at = tiff.number(entry + 8)
+		if (size > 4 && size < 4096) tiff.bytes.fill(0, at, at + size) // Smaller values are in the entry.
 	}
-	tiff.fill(0, directory, directory + 2 + entries.length * entrySize)
+	tiff.bytes.fill(0, directory, end)
 }
 
 /**
@@ -134,7 +142,7 @@ function cleanPNG(bytes) {
 			clearMetadata(bytes.subarray(at + 8, end - 4))
 			view.setUint32(end - 4, crc32(bytes.subarray(at + 4, end - 4)))
 		}
-		if (!/^(tEXt|zTXt|iTXt)(XML:com\.adobe\.xmp|Raw profile|exif:GPS)/.test(start)) parts.push(bytes.subarray(at, end))
+		if (!/^(caBX|(tEXt|zTXt|iTXt)(XML:com\.adobe\.xmp|Raw profile|exif:GPS))/.test(start)) parts.push(bytes.subarray(at, end))
 		at = end
 	}
 	return [...parts, bytes.subarray(at)]

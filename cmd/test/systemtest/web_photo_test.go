@@ -55,6 +55,30 @@ func mp4Box(kind, content string) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(8+len(content))), kind+content...)
 }
 
+// darkPixels read as a video's coordinates.
+const darkPixels = "+12.34-56.78 dark pixels"
+
+func riffChunk(kind, content string) []byte {
+	return append(binary.LittleEndian.AppendUint32([]byte(kind), uint32(len(content))), content...)
+}
+
+// darkTIFF returns a big-endian TIFF with a strip on its first page, a tile on its second, and XMP after them.
+func darkTIFF() []byte {
+	const firstPage, pageSize = 8, 30
+	b := binary.BigEndian.AppendUint32([]byte("MM\x00*"), firstPage)
+	for i, tags := range [][2]uint32{{273, 279}, {324, 325}} {
+		b = binary.BigEndian.AppendUint16(b, 2)
+		values := []int{firstPage + 2*pageSize + i*len(darkPixels), len(darkPixels)}
+		for j, tag := range tags {
+			for _, field := range []uint32{tag<<16 | 4, 1, uint32(values[j])} {
+				b = binary.BigEndian.AppendUint32(b, field)
+			}
+		}
+		b = binary.BigEndian.AppendUint32(b, uint32((1-i)*(firstPage+pageSize)))
+	}
+	return append(b, darkPixels+darkPixels+photoXMP...)
+}
+
 func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 	testlevel.Long(t)
 	const room = "web-photos"
@@ -76,6 +100,11 @@ func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 	const pngHeader = 33
 	photo := withSegments(jpegSegment(0xe1, exif, big), jpegSegment(0xe1, []byte("http://ns.adobe.com/xap/1.0/\x00"+photoXMP)),
 		jpegSegment(0xed, []byte("Photoshop 3.0\x008BIM LATITUDE")))
+	manifest := mp4Box("jumb", string(mp4Box("jumd", "c2pa...."))+string(mp4Box("cbor", "LATITUDE and LATITUDE")))
+	manifestPart := func(number byte, content []byte) []byte {
+		return jpegSegment(0xeb, []byte{'J', 'P', 0, 1, 0, 0, 0, number}, manifest[:8], content)
+	}
+	manifestBox := mp4Box("uuid", "\xd8\xfe\xc3\xd6\x1b\x0e\x48\x3c\x92\x97\x58\x28\x87\x7e\xc4\x81....manifest\x00"+string(manifest))
 	for name, test := range map[string]struct {
 		file      []byte
 		isDecoded bool
@@ -95,6 +124,17 @@ func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 			mp4Box("meta", `hdlr nrtm <Item name="Latitude" value="LATITUDE"/><Item name="Longitude" value="LATITUDE"/>`)), false},
 		"animated AVIF": {slices.Concat(mp4Box("ftyp", "avis"), mp4Box("meta", "hdlr pict"), mp4Box("moov", ""),
 			mp4Box("mdat", string(big))), false},
+		"signed JPEG": {withSegments(manifestPart(1, manifest[8:44]), manifestPart(2, manifest[44:]), jpegSegment(0xe1, exif, big)), true},
+		"signed PNG": {slices.Concat(plainPNG.Bytes()[:pngHeader], pngChunk("eXIf", big), pngChunk("caBX", manifest),
+			plainPNG.Bytes()[pngHeader:]), true},
+		"signed MP4":  {slices.Concat(mp4Box("ftyp", "isom"), manifestBox, mp4Box("moov", ""), mp4Box("mdat", darkPixels)), false},
+		"signed HEIC": {slices.Concat(mp4Box("ftyp", "heic"), manifestBox, mp4Box("meta", "hdlr pict")), false},
+		"signed, dark WebP": {slices.Concat([]byte("RIFF\x00\x00\x00\x00WEBP"), riffChunk("ALPH", darkPixels),
+			riffChunk("C2PA", string(manifest))), false},
+		"dark TIFF":                   {darkTIFF(), false},
+		"dark JPEG":                   {slices.Concat(photo[:len(photo)-2], []byte(darkPixels+"\xff\xd9\xa9xyz+48.8577+002.2950/")), false},
+		"JPEG with many TIFF headers": {slices.Concat(plainJPEG.Bytes(), bytes.Repeat([]byte("II*\x00\x08\x00\x00\x00"), 8192), big), false},
+
 		"TIFF":           {little, false},
 		"truncated JPEG": {photo[:len(exif)+len(big)], false},
 	} {
@@ -103,6 +143,12 @@ func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 		cleaned, err := base64.StdEncoding.DecodeString(p.eval("cleaned.arrayBuffer().then(b => btoa(String.fromCharCode(...new Uint8Array(b))))"))
 		if err != nil || len(cleaned) == 0 || bytes.Contains(cleaned, []byte("LATITUDE")) || bytes.Contains(cleaned, []byte("48.8577")) {
 			t.Errorf("%s still has its location (%v): %q", name, err, cleaned)
+		}
+		if bytes.Count(cleaned, []byte(darkPixels)) != bytes.Count(test.file, []byte(darkPixels)) {
+			t.Errorf("the pixels of %s have changed: %q", name, cleaned)
+		}
+		if bytes.Contains(bytes.ToLower(cleaned), []byte("c2pa")) || bytes.Contains(cleaned, []byte("manifest")) {
+			t.Errorf("%s still has a part of its manifest: %q", name, cleaned)
 		}
 		if got := uploadAsTerminal(t, terminal, test.file); !bytes.Equal(got, cleaned) {
 			t.Errorf("%s: /upload stores %q, want the browser's %q", name, got, cleaned)
