@@ -4,16 +4,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"positivity-exchange/cmd/internal/ops/chatimport/plan"
 	"positivity-exchange/cmd/internal/ops/chatimport/source"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/roles"
 )
 
-// accessWarnings describes the users who have more access in px than in the export. A later import changes no roles or
-// blocks, so the operator has to.
+// accessWarnings describes the users who have more access in px than in the export. The plan asks about those who have lost
+// access since an earlier import; see former_members.go.
 func (i *Import) accessWarnings() (warnings []string) {
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	for _, id := range slices.Sorted(maps.Keys(i.choices.users)) {
@@ -24,9 +22,7 @@ func (i *Import) accessWarnings() (warnings []string) {
 		switch {
 		case u.guest && u.entry.Key != "" && u.blocked && u.line.Action.Verb == plan.Import:
 			warn("the guest %s is blocked, because external accounts require a private server", u.name)
-		case i.cluster.users[u.origin] == "" || u.blocked || u.deleted:
-		case i.export.Users[id].IsDeactivated():
-			warn("user:%s is deactivated in the export, but can log in as %s; to prevent that, run px user block %[2]s", u.line.ID, u.name)
+		case i.cluster.users[u.origin] == "" || u.blocked || u.deleted || u.from.IsDeactivated():
 		case u.line.Action.Verb == plan.Block:
 			warn("the action block does not apply to the existing account %s; to block it, run px user block %[1]s", u.name)
 		}
@@ -37,9 +33,6 @@ func (i *Import) accessWarnings() (warnings []string) {
 		}
 		if !comms.IsPrivate(r.name) && !r.line.Action.Undecided {
 			warn("channel:%s is private, but the plan puts its messages in the public room #%s", r.line.ID, r.name)
-		} else if extra := i.extraMembers(r); len(extra) > 0 {
-			warn("these users are not members of channel:%s in the export, but can read its new messages in %s: %s",
-				r.line.ID, r.name, strings.Join(extra, ", "))
 		}
 	}
 	return warnings
@@ -51,16 +44,4 @@ func (i *Import) isFullMember(name string) bool {
 		return !list.People[0].External && !list.People[0].ImportedGuest
 	}
 	return slices.ContainsFunc(i.choices.newUsers, func(u *user) bool { return u.entry.Key == name && !u.guest })
-}
-
-// extraMembers returns the sorted members of a private room who can log in, and whom its channel does not list.
-func (i *Import) extraMembers(r *room) (names []string) {
-	for key := range r.stored.facts {
-		name, isRole := roles.UserOf(key)
-		if isRole && comms.IsPrivate(r.name) && r.admits(name) && !slices.Contains(r.members, name) && !i.cluster.accounts.IsBlocked(name) {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
 }

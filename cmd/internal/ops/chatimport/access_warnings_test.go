@@ -33,12 +33,11 @@ func TestLaterExportWithLessAccess(t *testing.T) {
 		if s := (job{format: source.Slack, path: first.Zip(t), plan: keepPublic}).mustRun(t, log); len(s.Problems) > 0 {
 			t.Errorf("the first import warns: %q", s.Problems)
 		}
-		s, err := job{format: source.Slack, path: later.Zip(t), plan: keepPublic + lines}.run(t, log)
+		s, err := job{format: source.Slack, path: later.Zip(t), plan: keepPublic + "deactivated:U3,cy,keep\nmember:G1/ada,ada,keep\n" + lines}.run(t, log)
 		if err != nil {
 			t.Fatal(err)
 		}
 		stored, warnings := dump(t, log), privateSuffix.ReplaceAllString(strings.Join(s.Problems, "\n"), "~")
-		expect(t, warnings, "new messages in hr~: ada", "px user block cy")
 		expect(t, strings.Join(s.Questions, "\n")+warnings+stored, want)
 		if isPublic := strings.Contains(stored, "open\n  2 bob: confidential"); isPublic != strings.HasSuffix(lines, "public") {
 			t.Errorf("with the plan %q, got:\n%s", lines, stored)

@@ -31,13 +31,16 @@ type room struct {
 	line    *plan.Line
 	rows    []*channelRows // several if merged users had conversations with the same user
 	entries uint64
-	owner   string   // "" for none
+	owners  []string // of the channel; the first creates the room
 	members []string // sorted
 
 	skipped    bool
 	undecided  bool           // the plan has yet to make the room public or private
 	earlier    []importedRoom // where earlier imports stored the channel
 	isRecorded bool           // earlier includes this room
+
+	removed  []string // the users who lose their role in an existing room
+	promoted []string // the members who then become its owners
 
 	stored storedRoom
 	counts Counts
@@ -120,24 +123,29 @@ func (c *choices) chooseRoom(r *room, salt string, used map[string]bool) {
 	r.isRecorded = slices.ContainsFunc(r.earlier, func(e importedRoom) bool { return e.name == r.name })
 }
 
-// chooseMembers sets the members, and the default owner: the creator, or in a private channel any active member.
+// chooseMembers sets the members, and the default owners: the channel's admins, or in a private channel any active member.
 func (c *choices) chooseMembers(r *room) {
-	isPrivate := r.channel.Access == source.Private
+	isPrivate, firstActive := r.channel.Access == source.Private, ""
 	for _, id := range r.channel.Members {
 		u := c.users[id]
 		if u == nil || u.deleted && r.channel.Access != source.Direct {
 			continue
 		}
 		r.members = append(r.members, u.name)
-		if isPrivate && r.owner == "" && u.canOwn() {
-			r.owner = u.name
+		if firstActive == "" && u.canOwn() {
+			firstActive = u.name
 		}
 	}
 	slices.Sort(r.members)
 	r.members = slices.Compact(r.members)
-	creator := c.users[r.channel.Creator]
-	if creator != nil && creator.canOwn() && (!isPrivate || slices.Contains(r.members, creator.name)) {
-		r.owner = creator.name
+	for _, id := range r.channel.Admins {
+		u := c.users[id]
+		if u != nil && u.canOwn() && (!isPrivate || slices.Contains(r.members, u.name)) && !slices.Contains(r.owners, u.name) {
+			r.owners = append(r.owners, u.name)
+		}
+	}
+	if isPrivate && r.owners == nil && firstActive != "" {
+		r.owners = []string{firstActive}
 	}
 }
 
@@ -178,7 +186,7 @@ func (r *room) title() string {
 // chooseConversation names the room of a direct or group conversation.
 func (c *choices) chooseConversation(r *room, salt string) {
 	l := r.line
-	l.SourceName, l.Note, r.owner = strings.Join(r.members, ", "), "direct messages", ""
+	l.SourceName, l.Note, r.owners = strings.Join(r.members, ", "), "direct messages", nil
 	if r.name = c.privateName(r, groupTitle, salt); len(r.members) == 2 {
 		r.name = comms.Conversation(r.members[0], r.members[1])
 	}
@@ -211,8 +219,10 @@ func (c *choices) chooseNamedRoom(r *room, salt string) {
 		r.members = nil
 	}
 	if l.Action.Verb == plan.Private {
-		r.owner = l.Action.Owner
-		r.members = append(slices.DeleteFunc(r.members, func(name string) bool { return name == r.owner }), r.owner)
+		isOwner := func(name string) bool { return name == l.Action.Owner }
+		r.members = append(slices.DeleteFunc(r.members, isOwner), l.Action.Owner)
+		isOmitted := func(name string) bool { return isOwner(name) || !slices.Contains(r.members, name) }
+		r.owners = slices.Insert(slices.DeleteFunc(r.owners, isOmitted), 0, l.Action.Owner)
 		slices.Sort(r.members)
 	}
 	switch {
@@ -225,8 +235,8 @@ func (c *choices) chooseNamedRoom(r *room, salt string) {
 	case !isDecided:
 		r.undecided = true
 		ask(l, "the export does not show who could read this channel: set the action to public, private:OWNER or skip")
-	case l.Action.Verb == plan.Private && !c.canOwn(r.owner) && len(r.earlier) == 0:
-		ask(l, "the owner %s is not the px name of an active user: set the action to private:OWNER", r.owner)
+	case l.Action.Verb == plan.Private && !c.canOwn(l.Action.Owner) && len(r.earlier) == 0:
+		ask(l, "the owner %s is not the px name of an active user: set the action to private:OWNER", l.Action.Owner)
 	case l.Action.Undecided:
 		l.Note = cmp.Or(c.channelDoubt(), "set the action to import, public, private:OWNER or skip")
 	}
@@ -266,5 +276,15 @@ func (c *choices) checkRoom(r *room) {
 	case r.counts.Redated > 0 && (!r.line.Action.Redate || r.line.Action.Undecided):
 		ask(r.line, "the room's newest message, of %[2]s, is newer than %[1]d of the messages: replace the ? with redate to store them "+
 			"at that time, or %[3]s", r.counts.Redated, time.UnixMilli(r.stored.newestMessage).UTC().Format(time.DateOnly), others)
+	}
+	if r.skipped || !comms.IsPrivate(r.name) {
+		return
+	}
+	listsReaders := r.channel.Access == source.Private || r.channel.Access == source.Direct
+	if listsReaders && r.isRecorded && r.counts.Imported > 0 {
+		c.chooseRemovals(r)
+	}
+	if r.channel.Access != source.Direct {
+		r.noteOwners()
 	}
 }

@@ -25,6 +25,7 @@ type choices struct {
 	firstIDs    firstIDs          // nil if the source's IDs never change
 	users       map[string]*user  // by source ID
 	newUsers    []*user           // those that no earlier import has stored
+	blocks      []string          // the existing accounts to block
 	publicRooms map[string]string // room names by source ID
 	wantedUsers map[string]bool   // the usernames that the export's users get unless they collide
 	wantedRooms map[string]bool   // the room names that the export's channels get unless they collide
@@ -199,6 +200,7 @@ func (c *choices) chooseUser(from *source.User, used map[string]bool) error {
 	default:
 		u.blocked, u.deleted = c.cluster.accounts.IsBlocked(u.name), c.cluster.accounts.IsDeleted(u.name)
 		l.Action = plan.Action{Verb: cmp.Or(l.Action.Verb, plan.Import)} // Nothing is left to decide.
+		c.chooseBlock(u)
 	}
 	return nil
 }

@@ -1,8 +1,10 @@
 package chatimport
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,7 +25,8 @@ type storedRoom struct {
 	checkedHead    uint64            // newest record when the import was checked
 	facts          map[string]string // settings, including those that the import has added
 	pins           int
-	newestMessage  int64  // Unix milliseconds, like the other times
+	newestMessage  int64 // Unix milliseconds, like the other times
+	newestRecord   int64
 	expiredUntil   int64  // retention has removed the imported messages up to this time
 	active         int64  // time of the newest message, including those that the import has added
 	lastImported   uint64 // the newest imported record
@@ -61,6 +64,7 @@ func (i *Import) convertRoom(ctx context.Context, r *room, out *transfer.Appende
 	if !c.batch.exists {
 		c.createRoom()
 	}
+	c.changeRoles()
 	step := "importing"
 	if out == nil {
 		step = "checking"
@@ -139,6 +143,9 @@ func (c *converter) scan(ctx context.Context, room importedRoom) error {
 			s.expiredUntil = max(s.expiredUntil, r.Time)
 		}
 		isImported, isVisible := strings.HasPrefix(r.ID, c.prefix), r.IsMessage() && !r.IsDeleted()
+		if isTarget {
+			s.newestRecord = r.Time
+		}
 		if isTarget && isVisible {
 			s.newestMessage, s.active = max(s.newestMessage, r.Time), r.Time
 		}
@@ -194,14 +201,18 @@ func (c *converter) createRoom() {
 		}
 	}
 	at, isPrivate := created.UnixMilli(), comms.IsPrivate(r.name)
-	owner, topic := r.owner, ""
+	creator, topic := cmp.Or(r.owners...), ""
 	isNamed := r.channel.Access != source.Direct
 	if isNamed {
 		topic = cleanTopic(c.choices.withNames(r.channel.Topic))
 	}
-	c.batch.create(roomlog.Record{User: owner, Time: at, Content: topic})
-	if owner != "" {
-		c.set(owner, at, roomlog.RoomCreatedText, comms.Fact{Key: comms.FactRole + owner, Value: comms.RoleOwner})
+	c.batch.create(roomlog.Record{User: creator, Time: at, Content: topic})
+	for _, owner := range r.owners {
+		author, text := comms.NoticeUser, "made "+owner+" an owner of the room"
+		if owner == creator {
+			author, text = owner, roomlog.RoomCreatedText
+		}
+		c.set(author, at, text, comms.Fact{Key: comms.FactRole + owner, Value: comms.RoleOwner})
 	}
 	if title := r.title(); isNamed && title != "" {
 		c.set(comms.NoticeUser, at, "set the title to "+title, comms.Fact{Key: comms.FactTitle, Value: title})
@@ -217,7 +228,7 @@ func (c *converter) createRoom() {
 		return
 	}
 	for _, member := range r.members {
-		if member != owner && !c.cluster.accounts.IsDeleted(member) {
+		if !slices.Contains(r.owners, member) && !c.cluster.accounts.IsDeleted(member) {
 			c.set(comms.NoticeUser, at, "added "+member, comms.Fact{Key: comms.FactRole + member, Value: comms.RoleMember})
 		}
 	}

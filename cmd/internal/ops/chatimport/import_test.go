@@ -174,7 +174,7 @@ func TestLaterExportOnlyAdds(t *testing.T) {
 		"groups.json":             strings.Replace(export["groups.json"], `"U3"`, `"U7"`, 1),
 		"general/2020-09-13.json": strings.Replace(export["general/2020-09-13.json"], "typo", "again", 1),
 		"general/2020-09-20.json": `[{"user": "U7", "ts": "1600600000.000000", "thread_ts": "1600000001.0001", "text": "still here"}]`,
-	}, "").mustRun(t, log)
+	}, "deactivated:U2,bob,keep").mustRun(t, log)
 	if s.Imported != 1 || s.Accounts != 1 {
 		t.Errorf("got %q", s.Lines())
 	}

@@ -162,6 +162,16 @@ func (i *Import) writeAccounts(ctx context.Context, out *transfer.Appender) erro
 			return err
 		}
 	}
+	for _, name := range i.choices.blocks {
+		entry, err := directory.Change(comms.ChangeName{User: name, Do: comms.BlockName}, now)
+		if err == nil {
+			act := comms.Act{By: comms.OperatorUser, Device: i.opts.Caller, Did: "blocked " + name + " during an import"}
+			err = add(comms.NewSessionID(), comms.OperatorUser, roomlog.NameContent(entry, act))
+		}
+		if err != nil {
+			return fmt.Errorf("cannot block %s: %w", name, err)
+		}
+	}
 	for _, r := range i.rooms {
 		if r.skipped || r.isRecorded {
 			continue

@@ -102,6 +102,8 @@ type Summary struct {
 	BlockedAccounts int      `json:"blocked_accounts"`            // among the new ones
 	External        []string `json:"external_accounts,omitempty"` // among the new ones
 	Merged          []string `json:"merged_accounts,omitempty"`
+	Blocks          []string `json:"blocked_existing_accounts,omitempty"`
+	Removals        []string `json:"removed_members,omitempty"` // each as "USER from ROOM"
 	PublicRooms     int      `json:"new_public_rooms"`
 	PrivateRooms    int      `json:"new_private_rooms"`         // including direct conversations
 	UsedRooms       []string `json:"existing_rooms,omitempty"`  // public rooms that get their first imported messages
@@ -114,7 +116,7 @@ type Summary struct {
 }
 
 func (i *Import) summary() *Summary {
-	s := &Summary{Entries: i.export.Entries, MakesPrivate: i.makesPrivate, NewLines: i.choices.added}
+	s := &Summary{Entries: i.export.Entries, MakesPrivate: i.makesPrivate, NewLines: i.choices.added, Blocks: i.choices.blocks}
 	s.Problems = slices.Concat(i.export.Problems, i.accessWarnings())
 	s.add(Counts{Skipped: i.export.Skipped})
 	for _, u := range i.choices.newUsers {
@@ -133,6 +135,9 @@ func (i *Import) summary() *Summary {
 	}
 	for _, r := range i.rooms {
 		s.add(r.counts)
+		for _, name := range r.removed {
+			s.Removals = append(s.Removals, name+" from "+r.name)
+		}
 		if !r.skipped && !r.isRecorded && r.channel.Access != source.Direct {
 			s.noteRename("channel", r.channel.Name, r.line.Name)
 		}
@@ -201,6 +206,12 @@ func (s *Summary) Lines() (lines []string) {
 	}
 	if len(s.Merged) > 0 {
 		add("merged into the accounts: %s", strings.Join(s.Merged, ", "))
+	}
+	if len(s.Blocks) > 0 {
+		add("existing accounts that are blocked: %s", strings.Join(s.Blocks, ", "))
+	}
+	for _, removal := range s.Removals {
+		add("removed: %s", removal)
 	}
 	add("new rooms: %d public, %d private or direct", s.PublicRooms, s.PrivateRooms)
 	if s.UndecidedRooms > 0 {

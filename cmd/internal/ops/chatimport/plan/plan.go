@@ -22,6 +22,10 @@ const (
 	Server  = "server"
 	User    = "user"
 	Channel = "channel"
+
+	// A later import adds these lines for the users who have lost access in the exported chat.
+	Deactivated = "deactivated" // followed by a user's ID
+	Member      = "member"      // followed by a channel's ID, a slash and a px name
 )
 
 // Words of an action.
@@ -35,7 +39,16 @@ const (
 	Public    = "public"
 	Private   = "private" // for a channel, followed by ":" and the owner
 	Keep      = "keep"
+	Remove    = "remove"
 )
+
+// verbsByKind returns the kinds of line, each with its actions.
+func verbsByKind() map[string][]string {
+	return map[string][]string{
+		Server: {Private, Keep}, User: {Import, Block, Merge}, Channel: {Import, Skip, Public},
+		Deactivated: {Block, Keep}, Member: {Remove, Keep},
+	}
+}
 
 // Line is one row of the plan.
 type Line struct {
@@ -71,7 +84,7 @@ func (a Action) String() string {
 
 // parseAction parses the action of a line of the given kind. An empty action is undecided.
 func parseAction(kind, text string) (a Action, err error) {
-	verbs := map[string][]string{Server: {Private, Keep}, User: {Import, Block, Merge}, Channel: {Import, Skip, Public}}[kind]
+	verbs := verbsByKind()[kind]
 	text = ownerSeparator.ReplaceAllString(strings.ToLower(text), ":")
 	for word := range strings.FieldsSeq(strings.ReplaceAll(text, ",", " ")) {
 		owner, isPrivate := strings.CutPrefix(word, Private+":")
@@ -88,7 +101,7 @@ func parseAction(kind, text string) (a Action, err error) {
 			if kind == Channel {
 				verbs = append(verbs, Private+":OWNER", Redate)
 			}
-			return a, fmt.Errorf("%q is not an action for a %s: use one of %s", text, kind, strings.Join(verbs, ", "))
+			return a, fmt.Errorf("%q is not an action for a %s line: use one of %s", text, kind, strings.Join(verbs, ", "))
 		}
 	}
 	a.Undecided = a.Undecided || a.Verb == "" && !a.Redate
@@ -210,7 +223,7 @@ func Parse(file []byte) (*Plan, error) {
 		columns[columnID], columns[columnName], columns[columnAction])
 }
 
-var startsLine = regexp.MustCompile(`(?im)^\W*(?:` + Server + "|" + User + "|" + Channel + `):`)
+var startsLine = regexp.MustCompile(`(?im)^\W*(?:` + strings.Join([]string{Server, User, Channel, Deactivated, Member}, "|") + `):`)
 
 // parseTable returns nil without an error if the headings do not use the separator.
 func parseTable(text string, separator rune) (*Plan, error) {
@@ -288,7 +301,7 @@ func (p *Plan) addRow(header, row []string) (err error) {
 	}
 	kind, id, found := strings.Cut(id, ":")
 	l.Kind, l.ID = strings.ToLower(kind), id
-	if !found || !slices.Contains([]string{Server, User, Channel}, l.Kind) || !validID.MatchString(id) {
+	if !found || verbsByKind()[l.Kind] == nil || !validID.MatchString(id) {
 		return fmt.Errorf("%q is not a source ID such as user:U123; check that the line has the same separators as the headings", cells[columnID])
 	}
 	l.SourceName, l.Email, l.Note = cells[columnSourceName], cells[columnEmail], cells[columnNote]

@@ -64,7 +64,7 @@ type Channel struct {
 	Topic    string
 	Access   Access
 	Archived bool
-	Creator  string   // user ID; may be empty
+	Admins   []string // user IDs; for Slack, the creator
 	Members  []string // user IDs
 	Created  time.Time
 }

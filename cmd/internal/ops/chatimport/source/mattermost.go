@@ -100,7 +100,7 @@ func readMattermost(base *reader) error {
 		if c := r.Channels[m.channel]; c != nil {
 			c.Members = append(c.Members, m.user)
 			if m.isAdmin && r.Users[m.user].Inactive == "" && !r.Users[m.user].IsGuest {
-				c.Creator = cmp.Or(c.Creator, m.user)
+				c.Admins = append(c.Admins, m.user)
 			}
 		}
 	}

@@ -135,7 +135,7 @@ func (r *slackReader) readChannels(list string, access Access) error {
 			return errors.New(cmp.Or(flaw, "the channel has no ID"))
 		}
 		channel := &Channel{
-			ID: c.ID, Name: c.Name, Access: access, Archived: c.IsArchived, Creator: c.Creator, Members: c.Members,
+			ID: c.ID, Name: c.Name, Access: access, Archived: c.IsArchived, Admins: []string{c.Creator}, Members: c.Members,
 			Created: slackTime(c.Created), Topic: convertSlack(cmp.Or(c.Topic.Value, c.Purpose.Value)),
 		}
 		// Other programs that write this format put all kinds of channel in one list.
