@@ -80,8 +80,8 @@ function clearSegmentsAndBoxes(bytes, text) {
 		if (bytes[index]) bytes.fill(0, index + match.length, index + 2 + number(bytes, index + 2, 2))
 	}
 	// A box begins with its size and its type, and becomes padding. MP4 has coordinates as numbers in the box "loci".
-	const manifestUUID = '\xd8\xfe\xc3\xd6\x1b\x0e\x48\x3c\x92\x97\x58\x28\x87\x7e\xc4\x81'
-	for (const {index} of text.matchAll(new RegExp(`uuid${manifestUUID}|jumb....jumdc2pa|(?<=\0\0..)loci\0{4}`, 'gs'))) {
+	const boxes = /uuid\xd8\xfe\xc3\xd6\x1b\x0e\x48\x3c\x92\x97\x58\x28\x87\x7e\xc4\x81|jumb....jumdc2pa|loci(?<=\0\0..loci)\0{4}/gs
+	for (const {index} of text.matchAll(boxes)) {
 		if (!bytes[index]) continue
 		bytes.subarray(index, Math.max(index, index - 4 + number(bytes, index - 4, 4))).fill(0)
 		bytes.set(new TextEncoder().encode('free'), index)
