@@ -69,8 +69,8 @@ export function openWith(entry, posted = () => {}) {
 	reveal()
 }
 
-/** @param {Entry} entry that opens a room */
-const labelOf = entry => (entry.do === 'send' ? placeIn(entry.text) : entry.text).slice(0, 64)
+/** @param {Entry} entry that opens a room. A flag in place of its name is no label; see syntax.Parsed.CheckFlags. */
+const labelOf = entry => (entry.do === 'send' ? placeIn(entry.text).replace(/^[-–—].*/, 'No room') : entry.text).slice(0, 64)
 
 /**
  * resolve replaces the placeholder of a command with the room that the command has opened.
