@@ -80,6 +80,7 @@ function clearSegmentsAndBoxes(bytes, text) {
 		if (bytes[index]) bytes.fill(0, index + match.length, index + 2 + number(bytes, index + 2, 2))
 	}
 	// A box begins with its size and its type, and becomes padding. MP4 has coordinates as numbers in the box "loci".
+	// eslint-disable-next-line no-control-regex -- The UUID of C2PA is binary.
 	const boxes = /uuid\xd8\xfe\xc3\xd6\x1b\x0e\x48\x3c\x92\x97\x58\x28\x87\x7e\xc4\x81|jumb....jumdc2pa|loci(?<=\0\0..loci)\0{4}/gs
 	for (const {index} of text.matchAll(boxes)) {
 		if (!bytes[index]) continue
