@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/comms/linktext"
+	"positivity-exchange/comms/textformat"
 	"positivity-exchange/resources/contain"
 )
 
@@ -20,7 +21,8 @@ func Mentions(text, user string) bool {
 	if user == "" || !strings.Contains(text, user) { // Fast path: most texts do not contain the name at all.
 		return false
 	}
-	if !codeOrURL().MatchString(user) && !address().MatchString(user) { // Blank out code, URLs and paths, unless the keyword itself looks like one.
+	// Blank out code, URLs and paths, unless the keyword itself looks like one.
+	if !strings.Contains(user, "`") && !webAddress().MatchString(user) && !address().MatchString(user) {
 		text, user = prose(text), strings.Map(blankSeparator, user)
 	}
 	isShort := utf8.RuneCountInString(user) <= 2
@@ -49,7 +51,7 @@ func lazyRegexp(expression string) func() *regexp.Regexp {
 // prose returns lowercase text without the parts that cannot contain mentions, and with spaces between each @name and
 // the letters of other scripts.
 func prose(text string) string {
-	text = codeOrURL().ReplaceAllString(strings.Map(blankSeparator, text), " ")
+	text = webAddress().ReplaceAllString(strings.Map(blankSeparator, textformat.WithoutCode(text)), " ")
 	text = scriptAfterName().ReplaceAllString(text, "$1 $2")
 	text = scriptBeforeName().ReplaceAllString(text, "$1 $2")
 	return address().ReplaceAllString(text, " ")
@@ -64,7 +66,7 @@ func blankSeparator(r rune) rune {
 }
 
 var (
-	codeOrURL = lazyRegexp("(?s:```.*?(?:```|$))|`[^`\n]+`" + `|(?:[a-z][a-z0-9+.-]*://|www\.)[^\s<>"]+`)
+	webAddress = lazyRegexp(`(?:[a-z][a-z0-9+.-]*://|www\.)[^\s<>"]+`)
 
 	// address matches email addresses, paths, hosts, file names, and references such as ada/project#12. An @ after
 	// punctuation, as in "+@ada", belongs to an email address only if a domain with a dot follows.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -36,13 +37,18 @@ func Completions(s state.State, text string) (word string, list []string) {
 	return text[last:], candidates(s, strings.ToLower(text[last:]), text[:last])
 }
 
+// colonAndNumber matches the minutes of a time, a port or a score, which many emoji have as a keyword.
+var colonAndNumber = regexp.MustCompile(`^:\d`)
+
 // IsPlainWord reports whether a result of Completions may be meant as it is, so that only Tab completes it. That is true of
-// a word without a sign, and of the words after a complete username, as in "@ian i" with Ian Ito. "@Tom Ba" is not plain
-// even if there is a user tom: it continues "Tom Baker" exactly, including the capitals, and would notify the wrong Tom.
+// a word without a sign, of a number as in "10 :30", and of the words after a complete username, as in "@ian i" with Ian
+// Ito. "@Tom Ba" is not plain even if there is a user tom: it continues "Tom Baker" exactly, including the capitals, and
+// would notify the wrong Tom.
 func IsPlainWord(s state.State, word string, list []string) bool {
 	name, hasSign := cutMention(word)
 	if !hasSign {
-		return !isRoomWord(word) && !strings.HasPrefix(word, ":") && !strings.HasPrefix(word, "/")
+		isEmojiName := strings.HasPrefix(word, ":") && !colonAndNumber.MatchString(word)
+		return !isRoomWord(word) && !isEmojiName && !strings.HasPrefix(word, "/")
 	}
 	user, _, hasMoreWords := strings.Cut(strings.ToLower(name), " ")
 	followsUsername := hasMoreWords && (user == s.User || s.KnowsUser(user) || s.IsListedMember(user))

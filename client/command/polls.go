@@ -41,8 +41,7 @@ func splitPoll(args string) ([]string, error) {
 	if !hasLink && !spacedBar.MatchString(args) && !strings.Contains(args, "`") {
 		return strings.Split(args, "|"), nil
 	}
-	inline := strings.ReplaceAll(args, "```", "``") // Three backticks mark code only on lines of their own.
-	splitsCode := strings.Count(textformat.WithoutCode(inline), "|") < strings.Count(args, "|")
+	splitsCode := strings.Count(textformat.WithoutCode(args), "|") < strings.Count(args, "|")
 	if splitsCode || textBar.MatchString(args) {
 		return nil, errAmbiguousBar
 	}

@@ -97,6 +97,7 @@ func TestIsPlainWord(t *testing.T) {
 	s := office(t)
 	for text, want := range map[string]bool{
 		"@bo": false, "(＠bo": false, "#g": false, ":ta": false, "/jo": false, "hi @Priya S": false,
+		"at 10 :30": true, "score :100": true, ":+1": false,
 		"@bob ask al": true, "@bob, al": true, "/dm @bob ask al": true, "/me waves at bo": true, "/dm Priya S": true,
 		"@alex m": true, "@Alex m": true, "@alex M": true, "@Alex M": false, "thanks @Alex Wong": false,
 	} {

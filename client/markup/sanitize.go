@@ -3,6 +3,8 @@ package markup
 import (
 	"strings"
 	"unicode"
+
+	"positivity-exchange/comms/textformat"
 )
 
 // maxMarks limits the combining marks per character, because more would overlap the rows above.
@@ -12,11 +14,15 @@ const maxMarks = 4
 const tabWidth = 4
 
 // Clean sanitizes untrusted text for display. It expands tabs, and removes control characters other than newlines,
-// invisible and bidirectional formatting characters, and excess combining marks.
+// invisible and bidirectional formatting characters, and excess combining marks. A soft line break becomes a space, so that
+// a name or a topic cannot start a line.
 func Clean(s string) string { return clean(s, strings.Repeat(" ", tabWidth)) }
 
-// CleanKeepingTabs is like Clean for text that users may copy.
-func CleanKeepingTabs(s string) string { return clean(s, "\t") }
+// CleanMessage is like Clean for text that may have several lines.
+func CleanMessage(s string) string { return Clean(textformat.NormalizeBreaks(s)) }
+
+// CleanKeepingTabs is like CleanMessage for text that users may copy.
+func CleanKeepingTabs(s string) string { return clean(textformat.NormalizeBreaks(s), "\t") }
 
 // clean is like Clean, and replaces each tab with the given text.
 func clean(s, tab string) string {
@@ -29,6 +35,8 @@ func clean(s, tab string) string {
 		switch {
 		case r == '\t':
 			b.WriteString(tab)
+		case textformat.IsSoftBreak(r):
+			b.WriteByte(' ')
 		case r != '\n' && Hidden(r):
 			continue
 		case isMark(r):

@@ -3,9 +3,11 @@ package parts
 import (
 	"regexp"
 	"strings"
+
+	"positivity-exchange/comms/textformat"
 )
 
-// fence opens and closes a code block. Package markup applies the same rules.
+// fence opens and closes a code block.
 const fence = "```"
 
 // language matches what may follow an opening fence: a language name or nothing.
@@ -39,18 +41,13 @@ func (b *fenceTracker) opening() string { return blockAfter(b.block, b.line) }
 // blockAfter returns the opening line of the block that is open after line, given the one that is open before it.
 func blockAfter(block, line string) string {
 	content := strings.TrimRight(line, " \n")
-	if block == "" {
-		rest, opens := strings.CutPrefix(content, fence)
-		switch {
-		case !opens:
-			return ""
-		case language.MatchString(rest):
-			return content + "\n"
-		}
-		block, content = fence+"\n", rest // The code starts on the fence's line.
-	}
-	if strings.HasSuffix(content, fence) {
+	switch {
+	case !textformat.IsInBlockAfter(line, block != ""):
 		return ""
+	case block != "":
+		return block
+	case language.MatchString(content[len(fence):]):
+		return content + "\n"
 	}
-	return block
+	return fence + "\n" // The code starts on the fence's line.
 }

@@ -37,7 +37,7 @@ func NewPreview(room string, rec comms.Record) Preview {
 	if !l.IsMessage() {
 		return Preview{}
 	}
-	text := markup.Clean(l.Text())
+	text := markup.CleanMessage(l.Text())
 	if what, isAction := markup.ActionOf(rec, text); isAction {
 		text = rec.User + " " + what
 	}

@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
+	"positivity-exchange/comms/textformat"
 )
 
 // selectNext moves the selection to the previous message (by -1) or the next (by 1). Without a selection, moving up
@@ -218,7 +219,7 @@ func clipboardText(text string) string {
 			return -1
 		}
 		return r
-	}, text)
+	}, textformat.NormalizeBreaks(text))
 }
 
 // expandSelected unfolds the selected message and scrolls to its first line.

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 const (
@@ -31,12 +32,14 @@ type pasteBuffer struct {
 	afterCR bool            // the last key was a carriage return
 }
 
-// textOf returns the text of the next key. Lines may end in CR, LF or CRLF.
+// textOf returns the text of the next key. Lines may end in CR, LF, CRLF or a soft line break.
 func (p *pasteBuffer) textOf(e *tcell.EventKey) string {
 	wasAfterCR := p.afterCR
 	p.afterCR = e.Key() == tcell.KeyEnter
 	switch {
 	case e.Key() == tcell.KeyEnter, e.Key() == tcell.KeyCtrlJ && !wasAfterCR:
+		return "\n"
+	case e.Key() == tcell.KeyCtrlK, e.Key() == tcell.KeyCtrlL, textformat.IsSoftBreak(e.Rune()):
 		return "\n"
 	case e.Key() == tcell.KeyTab:
 		return "\t"

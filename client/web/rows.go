@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 const (
@@ -119,6 +120,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		return out
 	}
 	out.Output = markup.IsOutput(l.Record)
+	out.Text = textformat.NormalizeBreaks(out.Text)
 	if !out.Output {
 		out.Text = st.WithoutSharedLink(l, out.Text)
 		out.Call, out.LargeEmoji = command.CallLink(st.Server.CallURL, out.Text), markup.IsLargeEmoji(out.Text)

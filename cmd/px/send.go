@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/pipe"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 func sendCommand() *cli.Command {
@@ -73,7 +74,7 @@ func runSend(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	text := strings.Join(c.Args().Slice(), " ")
+	text := textformat.NormalizeBreaks(strings.Join(c.Args().Slice(), " "))
 	if c.Args().Present() && comms.IsBlank(text) {
 		return cmdline.Usagef("the message is empty")
 	}

@@ -6,7 +6,6 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
-	"positivity-exchange/comms/textformat"
 	"positivity-exchange/resources/contain"
 )
 
@@ -45,7 +44,7 @@ func (r Reader) isNamedIn(text string) bool {
 	case r.IsPrivateServer:
 		return Addressee(text) == r.User
 	}
-	return comms.Mentions(textformat.WithoutCode(text), r.User)
+	return comms.Mentions(text, r.User)
 }
 
 // Addressee returns the name with which text starts before a colon or a comma, in lowercase, or "" if there is none.

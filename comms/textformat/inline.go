@@ -38,7 +38,7 @@ func (l line) enclose(from, to, size int, look Look) {
 	mark(l.drop[to-size : to])
 }
 
-// parseCode finds code between equal runs of one or two backticks. A backslash before the opening run makes both runs
+// parseCode finds code between equal runs of up to three backticks. A backslash before the opening run makes both runs
 // text. A backslash before the closing run only is part of the code, as in a Windows path.
 func (l line) parseCode() {
 	start, size, escaped := -1, 0, false
@@ -49,6 +49,7 @@ func (l line) parseCode() {
 		end := l.runEnd(at)
 		from := len(strings.TrimSuffix(l.text[:at], `\`))
 		before, after := l.around(from, end)
+		isDelimiter := end-at < len(fence) || (end-at == len(fence) && strings.Contains(l.text[end:], fence))
 		switch {
 		case start >= 0 && end-at == size && !isSpacedWord(after):
 			if escaped {
@@ -59,7 +60,7 @@ func (l line) parseCode() {
 			}
 			start = -1
 		case from < at && (start >= 0 || before == '\\'):
-		case (start < 0 || end-at == size) && end-at <= 2 && !isSpacedWord(before):
+		case (start < 0 || end-at == size) && isDelimiter && !isSpacedWord(before):
 			start, size, escaped = at, end-at, from < at
 		}
 		at = end - 1

@@ -6,7 +6,6 @@ package textformat
 import (
 	"cmp"
 	"math/bits"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -95,8 +94,9 @@ func Parse(text string) (t Text) {
 	at, quoted := 0, false
 	var bullets [][]Look
 	var current table
-	for content := range strings.Lines(text) {
-		end := at + len(content)
+	for at < len(text) {
+		end := t.lineEnd(text, at)
+		content := text[at:end]
 		l := line{content, t.Looks[at:end], t.Drop[at:end]}
 		if quoted = !t.Block[at] && l.parseQuote(quoted); t.Block[at] {
 			paint(l.looks, Code)
@@ -127,6 +127,15 @@ func Parse(text string) (t Text) {
 		}
 	}
 	return t
+}
+
+// lineEnd returns the end of the line that starts at an offset. Prose after a closing fence counts as a line of its own.
+func (t *Text) lineEnd(text string, at int) int {
+	end := at + 1
+	for end < len(text) && text[end-1] != '\n' && t.Block[end] == t.Block[at] {
+		end++
+	}
+	return end
 }
 
 func (t *Text) removeCodeFromLinks() {
@@ -183,84 +192,26 @@ func paint(looks []Look, with Look) {
 	}
 }
 
-// findCodeBlocks returns which bytes of text are in fenced code blocks, including the fences, and marks the fences in drop.
-// An unclosed block extends to the end of the text. A fence that opens a block on the last line is displayed literally,
-// and so are the fences of a text that has nothing else.
-func findCodeBlocks(text string, drop []bool) (code []bool, fences []Fence) {
-	code = make([]bool, len(text)+1)
-	inside, at, kept := false, 0, false // at is the line's offset; kept is whether any line has visible content
-	lastContent := len(strings.TrimRight(text, blanks))
-	for line := range strings.Lines(text) {
-		begin, end := at, at+len(line)
-		at = end
-		content := strings.TrimRight(line, blanks)
-		if !inside && strings.HasPrefix(content, "\\```") {
-			drop[begin] = true
-		}
-		rest, opens := strings.CutPrefix(content, "```")
-		if opens && !inside && (end < lastContent || !oneWord.MatchString(rest)) {
-			inside = true
-			if isFenceLabel(rest) {
-				mark(drop[begin:end])
-				mark(code[begin:end])
-				if name := strings.TrimSpace(rest); name != "" {
-					fences = append(fences, Fence{end, end, strings.ToLower(name)})
-				}
-				continue
-			}
-			mark(drop[begin : begin+3]) // The code starts on the fence's line.
-			begin, content = begin+3, rest
-		}
-		if !inside {
-			kept = kept || content != ""
-			continue
-		}
-		mark(code[end-len(line) : end])
-		codeEnd := end
-		if rest, fence := strings.CutSuffix(content, "```"); fence {
-			inside, codeEnd = false, begin+len(rest)
-			if content = rest; rest == "" {
-				mark(drop[begin:end])
-			} else {
-				mark(drop[begin+len(rest) : begin+len(rest)+3])
-			}
-		}
-		if n := len(fences); n > 0 && fences[n-1].To == begin {
-			fences[n-1].To = codeEnd
-		}
-		kept = kept || content != ""
-	}
-	if !kept {
-		clear(drop)
-		return make([]bool, len(text)+1), nil
-	}
-	last := len(text) - 1
-	for drop[last] {
-		last--
-	}
-	if text[last] == '\n' && last < len(text)-1 { // Drop the newline before a final closing fence.
-		drop[last] = true
-	}
-	return code, fences
+// IsSoftBreak reports whether r is one of the characters other than a newline with which editors end a line.
+func IsSoftBreak(r rune) bool {
+	return r == '\v' || r == '\f' || r == '\u0085' || r == '\u2028' || r == '\u2029'
 }
 
-// TrimOpenFence removes the last line from the start of a folded message if that line opens a code block. Without the
-// code, the fence would be displayed.
-func TrimOpenFence(start string) (trimmed string) {
-	defer contain.Recover(func() { trimmed = start })
-	continued := start + "\ncode"
-	drop := make([]bool, len(continued)+1)
-	if code, _ := findCodeBlocks(continued, drop); drop[len(start)] && code[len(start)+1] {
-		return start[:max(0, strings.LastIndexByte(start, '\n'))]
+// NormalizeBreaks replaces soft line breaks with newlines. Dropping them as control characters would join two words.
+func NormalizeBreaks(text string) string {
+	if !strings.ContainsFunc(text, IsSoftBreak) { // strings.Map would also hide invalid UTF-8.
+		return text
 	}
-	return start
+	return strings.Map(func(r rune) rune {
+		if IsSoftBreak(r) {
+			return '\n'
+		}
+		return r
+	}, text)
 }
 
 // blanks is the white space that may end a line.
 const blanks = " \t\n"
-
-// oneWord matches a single word or nothing, which is too little to open a block on the last line.
-var oneWord = regexp.MustCompile(`^[ \t]*[\w+#.-]*$`)
 
 // mark sets all flags to true.
 func mark(flags []bool) {

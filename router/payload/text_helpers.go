@@ -40,7 +40,7 @@ func sanitizeAndRedact(text string, secrets []string) string {
 			return -1
 		}
 		return r
-	}, strings.ToValidUTF8(text, "\uFFFD"))
+	}, textformat.NormalizeBreaks(strings.ToValidUTF8(text, "\uFFFD")))
 	for _, secret := range secrets {
 		text = strings.ReplaceAll(text, secret, "…")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 // Parsed is a parsed input line: either text to send or a command.
@@ -151,6 +152,7 @@ func CutNumber(args string) (seq uint64, text string) {
 // Content returns typed text as a message's content, with :name: codes replaced by emoji. Text that is long or has
 // newlines or tabs was probably pasted, and is left unchanged.
 func Content(text string) string {
+	text = textformat.NormalizeBreaks(text)
 	if strings.ContainsAny(text, "\n\t") || len(text) > comms.MaxContent {
 		return text
 	}

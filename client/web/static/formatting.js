@@ -1,4 +1,5 @@
 // The formatting buttons and keys, which write the markup of comms/textformat.
+import {endsInBlock} from './code_blocks.js'
 import {isCommand} from './commands.js'
 import {$, closest, input, replaceInInput} from './dom.js'
 import {isWaiting, resumeKeys} from './type_ahead.js'
@@ -10,7 +11,7 @@ const delimiters = {bold: '**', italic: '_', strike: '~~', code: '`'}
 const prefixes = {quote: '> ', list: '- '}
 
 /** isInCodeBlock reports whether the cursor follows a fence that is not closed yet. */
-export const isInCodeBlock = () => /^ *```/m.test(input.value.slice(0, input.selectionStart).replace(/```[^]*?```/g, 'x'))
+export const isInCodeBlock = () => endsInBlock(input.value.slice(0, input.selectionStart))
 
 /**
  * replace changes a range of the input, and selects the new text without its margins.

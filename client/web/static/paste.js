@@ -1,5 +1,6 @@
 // Converting pasted HTML to the markup of comms/textformat. The page loads this module on first use.
 // The clipboard's plain text decides the words, lines and columns: a conversion that has others is not used.
+import {closesBlock} from './code_blocks.js'
 import {findAll, parse} from './dom.js'
 
 /** See maxColumns in comms/textformat. */
@@ -87,7 +88,7 @@ function codeBlock(pre) {
 	for (const end of findAll(pre, 'br, div + div')) end.before('\n')
 	const classes = [pre.parentElement, pre, pre.firstElementChild].map(e => e?.className).join(' ')
 	const code = linesOf(keepSpaces(pre.textContent)).map(line => codeLine + line).join('\n')
-	if (/```\s*$/m.test(code)) throw new RangeError('the code would end its own block')
+	if (code.split('\n').some(closesBlock)) throw new RangeError('the code would end its own block')
 	return code && markup('```' + (languages.exec(classes)?.[1] ?? '') + '\n') + code + markup('\n```')
 }
 

@@ -84,6 +84,9 @@ func (t *Terminal) Read(b []byte) (int, error) {
 func (t *Terminal) press(key rune) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if key == '\v' { // A pasted soft line break separates words, but must not submit the line.
+		key = ' '
+	}
 	previous, sequence, echo := t.previous, t.sequence+string(key), ""
 	isInSequence := len(t.sequence) > 1
 	t.previous, t.sequence = key, ""

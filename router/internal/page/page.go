@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/textformat"
 )
 
 //go:embed room.html style.css
@@ -126,6 +127,7 @@ func newLine(r comms.Record) Line {
 	if r.Taken {
 		l.User += comms.GuestSign
 	}
+	text = textformat.NormalizeBreaks(text)
 	kind := markup.Message
 	if r.Kind == comms.KindTopic {
 		l.Notice, text = true, l.User+" set the topic: "+text

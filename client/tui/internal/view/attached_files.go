@@ -29,7 +29,7 @@ func (f *Frame) withFileRows(text [][]canvas.Cell, r *state.Room, l state.Line, 
 
 // textWithFiles returns the whole text of a message, followed by a line for each of its files.
 func textWithFiles(r *state.Room, l state.Line) string {
-	text := markup.Clean(r.Whole(l).Text())
+	text := markup.CleanMessage(r.Whole(l).Text())
 	for _, file := range r.Files(l) {
 		text += "\n" + fileText(file)
 	}

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/linktext"
+	"positivity-exchange/comms/textformat"
 	"positivity-exchange/resources/textfile"
 	"positivity-exchange/shard/roomlog"
 )
@@ -339,7 +340,7 @@ func cleanText(text string) string {
 			return -1
 		}
 		return r
-	}, text)
+	}, textformat.NormalizeBreaks(text))
 	if comms.IsBlank(text) {
 		return ""
 	}
