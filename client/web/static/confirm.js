@@ -62,7 +62,7 @@ function answer(agrees) {
 
 confirmation.addEventListener('click', e => {
 	const button = closest(e.target, 'button')
-	if (button && e.detail < 2) answer(button.id === 'confirm-accept') // A double click may have opened the dialog.
+	if (button) answer(button.id === 'confirm-accept')
 })
 confirmation.addEventListener('keydown', e => {
 	e.stopPropagation() // The page's shortcuts act on what is behind the dialog.

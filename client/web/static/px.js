@@ -1,7 +1,8 @@
 // The page places the HTML that the server sends, and reports what the user does and sees; see protocol.go. This module
 // starts it, and hands each part of a frame to its owner. Read state.js, place.js and outbox.js next.
 /** @import {Frame, PageState} from '../protocol.js' */
-import './repeated_enter.js' // Its listeners must be the first.
+import './repeated_click.js' // The listeners of these two must be the first.
+import './repeated_enter.js'
 import './keyboard.js'
 import './panel_keys.js'
 import {discardAttachments} from './attachments.js'

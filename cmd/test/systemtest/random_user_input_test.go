@@ -70,13 +70,15 @@ func (u *randomUser) tryPoint(element string, opts mouseOptions) bool {
 		u.page.do("Input.dispatchTouchEvent", params{"type": "touchEnd", "touchPoints": []params{}})
 	} else {
 		clicks := 1
-		if opts.double {
-			clicks = 2
-		}
 		mouse := func(kind string) params {
 			return params{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": clicks}
 		}
 		u.page.post(u.page.session, "Input.dispatchMouseEvent", params{"type": "mouseMoved", "x": at.X, "y": at.Y})
+		if opts.double {
+			u.page.do("Input.dispatchMouseEvent", mouse("mousePressed"))
+			u.page.do("Input.dispatchMouseEvent", mouse("mouseReleased"))
+			clicks = 2
+		}
 		u.page.do("Input.dispatchMouseEvent", mouse("mousePressed"))
 		if opts.whileHeld != nil {
 			opts.whileHeld()

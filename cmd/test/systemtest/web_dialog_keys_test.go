@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -11,7 +12,8 @@ import (
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
-// A user who opens a dialog often types on without looking. This file checks that such keys have no effect.
+// A user who opens a dialog often types on without looking. This file checks that such keys have no effect, and
+// neither has the second click of a double click.
 
 const typedDraft = "the draft"
 
@@ -168,6 +170,62 @@ func TestLongWebTypingInADialogHasNoEffect(t *testing.T) {
 	if after := d.effects(); after != before {
 		t.Errorf("got %s, want %s", after, before)
 	}
+
+	t.Log("a double click on any control triggers no other")
+	d.eval(watchDoubleClicks)
+	for _, name := range names {
+		for i := 0; d.doubleClick(name, i); i++ {
+			if strays := d.eval("strays.join()"); strays != "" {
+				t.Fatalf("%s: %s", name, strays)
+			}
+		}
+	}
+	if d.eval("covered >= 10") != "true" {
+		t.Errorf("only %s second clicks have met other content", d.eval("covered"))
+	}
+}
+
+// watchDoubleClicks is a script that lists the second clicks which reach anything but the element window.aimed.
+const watchDoubleClicks = `window.strays = [], window.covered = 0
+	for (const type of ['mousedown', 'click']) addEventListener(type, e => {
+		if (e.detail > 1 && !aimed.contains(e.target)) strays.push(aimed.outerHTML + ' triggers ' + e.target.cloneNode().outerHTML)
+	}, true)
+	addEventListener('click', e => e.target.closest('a[target], a[download]') && e.preventDefault())`
+
+// doubleClick opens a dialog, and double-clicks its control with an index, if there is one. The second click waits for
+// whatever the first brings up. A test cannot click in a list's popup, and one emoji stands for all.
+func (d dialogDesk) doubleClick(name string, index int) (exists bool) {
+	const isSettled = "$('#type-ahead').hidden && (!$('#panel').open || $('#panel').matches('.listed'))"
+	d.eval(fmt.Sprintf(`for (const dialog of $$('dialog[open]')) dialog.close()
+		$('#rooms a[data-room="%s"]').click()`, d.rooms[inBoard]))
+	d.tab.await("!$('#panel').dataset.name && $('#rows [data-seq] .editable')")
+	d.openDialog(name)
+	d.tab.await(isSettled)
+	var at *struct{ X, Y float64 }
+	d.must(json.Unmarshal([]byte(d.eval(fmt.Sprintf(`{
+		const controls = $$('#panel :is(a, button, summary, [type=checkbox], [type=radio]):not(.all button + button)')
+		const control = controls.filter(control => control.checkVisibility())[%d]
+		window.aimed = control?.closest('label') ?? control
+		control?.scrollIntoView({block: 'center'})
+		const box = control?.getBoundingClientRect()
+		JSON.stringify(control ? {x: box.x + box.width / 2, y: box.y + box.height / 2} : null)
+	}`, index))), &at))
+	if at == nil {
+		return false
+	}
+	click := func(count int) {
+		for _, kind := range []string{"mousePressed", "mouseReleased"} {
+			d.do("Input.dispatchMouseEvent", params{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": count})
+		}
+	}
+	d.eval(`addEventListener('mousedown', e => {
+		if (!aimed.contains(e.target)) aimed = e.target.closest('label, a, button') ?? e.target // The dialog has moved.
+	}, {capture: true, once: true})`)
+	click(1)
+	d.tab.await(isSettled)
+	d.eval(fmt.Sprintf("covered += !aimed.contains(document.elementFromPoint(%f, %f))", at.X, at.Y))
+	click(2)
+	return true
 }
 
 func TestLongWebRepeatedEnterPostsNoDraft(t *testing.T) {
