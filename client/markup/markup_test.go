@@ -213,3 +213,18 @@ func TestCutExcerptEndsInAnEllipsis(t *testing.T) {
 		}
 	}
 }
+
+func TestSoftLineBreaksSeparateWords(t *testing.T) {
+	for _, separator := range []string{"\v", "\f", "\u0085", "\u2028", "\u2029"} {
+		text := "12" + separator + "34"
+		if got := Clean(text); got != "12 34" {
+			t.Errorf("Clean(%q) = %q, want a space", text, got)
+		}
+		if got := CleanMessage(text); got != "12\n34" {
+			t.Errorf("CleanMessage(%q) = %q, want a newline", text, got)
+		}
+		if got := CleanKeepingTabs(text); got != "12\n34" {
+			t.Errorf("CleanKeepingTabs(%q) = %q, want a newline", text, got)
+		}
+	}
+}

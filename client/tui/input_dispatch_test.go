@@ -41,6 +41,19 @@ func TestSecondQuestionMarkIsTyped(t *testing.T) {
 	}
 }
 
+func TestPastedSoftLineBreaksStayBreaks(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, User: "ada"}.Open("go"))
+	defer s.Fini()
+	a.handleTerminalEvent(tcell.NewEventPaste(true))
+	a.typed("12\u202834")
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyCtrlK, 0, tcell.ModCtrl))
+	a.typed("56")
+	a.handleTerminalEvent(tcell.NewEventPaste(false))
+	if got, want := a.st.Draft().String(), "12\n34\n56"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestPastedTextIsSentUnchanged(t *testing.T) {
 	const postAsText = 2 // the answer, if the paste asks
 	paste := func(text string, answer int) (sent, notice string) {

@@ -14,7 +14,6 @@ import (
 	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
-	"positivity-exchange/comms/textformat"
 )
 
 // selectNext moves the selection to the previous message (by -1) or the next (by 1). Without a selection, moving up
