@@ -73,24 +73,65 @@ func (s *Session) PostLong(p Pending) (ids []string, err error) {
 // Rewrite is like Edit, but also handles multipart messages of up to parts.MaxText bytes. The new text must fit into
 // the existing parts. Empty text deletes the message.
 func (s *Session) Rewrite(ctx context.Context, room string, seq uint64, text string) error {
+	return s.rewrite(ctx, room, seq, text, nil)
+}
+
+// RewriteSeen is like Rewrite, but never undoes an edit that the user has not seen. seen has the comms.HashText of each
+// text that may be replaced. If the message was edited to any other text, the error has comms.CodeEditConflict.
+func (s *Session) RewriteSeen(ctx context.Context, room string, seq uint64, text string, seen []string) error {
+	return s.rewrite(ctx, room, seq, text, append([]string{comms.HashText(text)}, seen...))
+}
+
+// rewrite implements RewriteSeen, or Rewrite if seen is nil.
+func (s *Session) rewrite(ctx context.Context, room string, seq uint64, text string, seen []string) error {
 	records, err := PartsOf(room, seq, func(q comms.History) (comms.HistoryPage, error) { return s.History(ctx, q) })
 	if err != nil {
 		return err
 	}
+	former := textsOf(records)
+	if seen != nil && wasEdited(records) && !slices.Contains(seen, comms.HashText(parts.Join(former))) {
+		return asRefusal(comms.ErrEditConflict)
+	}
 	changes, err := rewriteFacts(records, text)
+	if err != nil {
+		return err
+	}
 	for _, change := range changes {
-		if err = errors.Join(err, s.setFactWithRetry(ctx, room, change)); err != nil {
+		command := comms.SetFact{Room: room, Key: change.Key, Value: change.Value}
+		isTarget := func(rec comms.Record) bool { return comms.ChangeOf(rec.Seq, change.Value) == change }
+		if seen != nil && change.Value != "" { // Another edit may precede this command, or its retry.
+			command.Replaces = comms.HashText(former[slices.IndexFunc(records, isTarget)])
+		}
+		if err := s.setFactWithRetry(ctx, command); err != nil {
 			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// textsOf returns the text of each record, without the reference of a reply.
+func textsOf(records []comms.Record) []string {
+	texts := make([]string, len(records))
+	for i, rec := range records {
+		_, texts[i], _ = rec.Answer()
+	}
+	return texts
+}
+
+// wasEdited reports whether a message, given as the result of PartsOf, has another text than it was posted with.
+func wasEdited(records []comms.Record) bool {
+	part, _ := comms.FindPart(records[0].ID)
+	hasLostParts := len(records) < part.Count && records[0].Fields.Change() != comms.ChangeDeleted
+	return hasLostParts || slices.ContainsFunc(records, func(rec comms.Record) bool {
+		return rec.Fields.Change() == comms.ChangeEdited
+	})
 }
 
 // setFactWithRetry is like SetFact, but waits and retries when rate limited. Giving up would leave a multipart
 // message half edited.
-func (s *Session) setFactWithRetry(ctx context.Context, room string, fact comms.Fact) error {
+func (s *Session) setFactWithRetry(ctx context.Context, command comms.SetFact) error {
 	for {
-		err := s.SetFact(ctx, room, fact)
+		err := s.applyFact(ctx, command)
 		refused, ok := errors.AsType[*RefusedError](err)
 		if !ok || refused.Code != comms.CodeTooMany || refused.Retry == 0 {
 			return err
@@ -107,12 +148,8 @@ func rewriteFacts(records []comms.Record, text string) (changes []comms.Fact, er
 	if len(records) == 1 {
 		return []comms.Fact{comms.ChangeOf(records[0].Seq, text)}, nil
 	}
-	var former []string
+	former := textsOf(records)
 	var deleted []uint64
-	for _, rec := range records {
-		_, said, _ := rec.Answer()
-		former = append(former, said)
-	}
 	texts, err := parts.Edit(former, text)
 	if err != nil {
 		return nil, asRefusal(err)
@@ -147,7 +184,7 @@ func PartsOf(room string, seq uint64, history func(comms.History) (comms.History
 	one := page.Records[0]
 	part, isPart := comms.FindPart(one.ID)
 	if !isPart {
-		return page.Records, nil
+		return []comms.Record{one}, nil
 	}
 	found := map[int]comms.Record{part.Number: one}
 	// look fetches the history page q and adds the message's parts in it to found. It reports whether the next page may

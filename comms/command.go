@@ -119,6 +119,10 @@ type SetFact struct {
 	Live  bool   `json:"live,omitempty"` // do not store the value; allowed for FactRead, which is then broadcast, and required for FactAway
 	Why   string `json:"why,omitempty"`  // an operator's reason, for the audit log
 	Tag   string `json:"tag,omitempty"`  // echoed in the response; see CheckID
+
+	// Replaces is the HashText of the text that an edit replaces. If it is set, and the message has neither that text nor
+	// the new one, the response is CodeEditConflict.
+	Replaces string `json:"replaces,omitempty"`
 }
 
 // ListFacts requests all settings of a room. The response is RoomFacts, Redirect or Error.

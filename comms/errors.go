@@ -58,6 +58,7 @@ const (
 	CodeJoined       = "already_joined"
 	CodeNotJoined    = "not_joined"
 	CodeConflict     = "id_conflict"     // the client message ID was already used for different content
+	CodeEditConflict = "edit_conflict"   // the message does not have the text that the edit replaces; see SetFact.Replaces
 	CodeOutOfOrder   = "out_of_order"    // an earlier rejected message must be resent first
 	CodePending      = "pending"         // a message with this ID is in flight; wait for its result. Never sent by shards
 	CodeNoShard      = "no_shard"        // no shard is available; retry

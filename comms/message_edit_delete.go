@@ -1,6 +1,8 @@
 package comms
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"strconv"
 	"strings"
 )
@@ -129,6 +131,18 @@ func (r Record) replaceText(text string) Record {
 // ChangeOf returns the key-value record that replaces the text of message seq. An empty text deletes the message.
 func ChangeOf(seq uint64, text string) Fact {
 	return Fact{Key: FactMessage + strconv.FormatUint(seq, 10), Value: text}
+}
+
+// HashText returns the value of SetFact.Replaces for the text of a message, which excludes the reference of a reply.
+func HashText(text string) string {
+	sum := sha256.Sum256([]byte(strings.TrimSpace(text)))
+	return hex.EncodeToString(sum[:8])
+}
+
+// ErrEditConflict rejects an edit that would undo a newer one.
+var ErrEditConflict = &Error{
+	Code:    CodeEditConflict,
+	Message: "your edit was not saved, because the message was edited on another device; check its text, and try again",
 }
 
 // DeletionOf returns the key-value record that deletes the given messages, of which there may be at most MaxChanged.

@@ -42,7 +42,7 @@ func (req request) changeMessages(c comms.SetFact) {
 			p.endRead(since)
 			req.replyToChange(err, c.Room)
 		default:
-			req.queueMessageChange(p, r, fact, messages, former, since)
+			req.queueMessageChange(p, r, c, messages, former, since)
 		}
 		p.mu.Unlock()
 		if !moved {
@@ -53,7 +53,8 @@ func (req request) changeMessages(c comms.SetFact) {
 
 // queueMessageChange queues the record of an edit, a deletion or a reaction. The since parameter collects the changes
 // that other commands have made to the messages after they were read from the log. The caller holds p.mu.
-func (req request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead) {
+func (req request) queueMessageChange(p *partition, r *openRoom, c comms.SetFact, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead) {
+	fact := comms.Fact{Key: c.Key, Value: c.Value}
 	change := &room.Change{FormerTopic: former, Answer: func(err error) {
 		if _, changes := fact.Messages(); changes && fact.Value == "" && err == nil {
 			p.server.deleteFiles(messages)
@@ -66,6 +67,10 @@ func (req request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact
 			since.update(&messages[i])
 		}
 		change.Replaced, err = r.DecideChange(&req.actor.Person, fact, messages, time.Now(), record)
+		isEdit := len(change.Replaced) > 0 && fact.Value != ""
+		if isEdit && c.Replaces != "" && c.Replaces != comms.HashText(messages[0].Body()) {
+			return false, comms.ErrEditConflict
+		}
 		return len(change.Replaced) > 0, err
 	}
 	req.proposeFact(p, r, change)

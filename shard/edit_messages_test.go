@@ -381,3 +381,30 @@ func TestDeletedTopicIsRevertedEverywhere(t *testing.T) {
 		t.Errorf("the history has %s", text)
 	}
 }
+
+func TestEditWithAHashKeepsANewerText(t *testing.T) {
+	ada := loginAccount(t, serveOn(t, memlog.NewStore().Open()), "ada")
+	ada.join("go", nil)
+	key := comms.ChangeOf(ada.post("x", "at 2"), "").Key
+	for _, c := range []struct{ replaces, text, wantCode, want string }{
+		{comms.HashText("at 2"), "at 3", "", "at 3 edited"},
+		{comms.HashText("at 2"), "at 3", "", "at 3 edited"},
+		{"", "at 4", "", "at 4 edited"},
+		{comms.HashText("at 2"), "at 3", comms.CodeEditConflict, "at 4 edited"},
+		{comms.HashText("at 2"), "", "", "(deleted) deleted"},
+	} {
+		ada.send(comms.SetFact{Room: "go", Key: key, Value: c.text, Replaces: c.replaces})
+		code := ""
+		for isAnswered := false; !isAnswered; {
+			switch e := ada.next().(type) {
+			case comms.Done:
+				isAnswered = true
+			case comms.Error:
+				isAnswered, code = true, e.Code
+			}
+		}
+		if got := ada.page()[0]; code != c.wantCode || got != c.want {
+			t.Errorf("%+v: got the code %q and the text %q", c, code, got)
+		}
+	}
+}

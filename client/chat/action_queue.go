@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
@@ -74,12 +75,8 @@ func (q *Queue) Add(a *pending.Action, job Job) {
 	earlier := q.st.Pending.Actions()
 	*q.st, q.jobs[a] = q.st.WithAction(a), &job
 	for _, other := range earlier {
-		if !a.Supersedes(other) {
-			continue
-		}
-		q.end(other, ErrTakenBack)
-		if a.Kind == pending.ActionReaction && a.Fact != other.Fact { // The two cancel each other.
-			q.end(a, ErrTakenBack)
+		if a.Supersedes(other) {
+			q.end(other, ErrTakenBack)
 		}
 	}
 	q.Step()
@@ -170,6 +167,10 @@ func (q *Queue) end(a *pending.Action, err error) {
 		job.cancel()
 	}
 	later := q.st.Pending.Actions()[slices.Index(q.st.Pending.Actions(), a)+1:]
+	hasLaterChange := slices.ContainsFunc(later, func(other *pending.Action) bool { return other.Room == a.Room && other.Key == a.Key })
+	if hasLaterChange && refusal.Code(err) == comms.CodeEditConflict { // The user's next edit may be stored already.
+		err = ErrTakenBack
+	}
 	if err != nil && a.Kind == pending.ActionRemoval {
 		for _, failure := range q.st.Withheld(a) {
 			q.fail(failure)

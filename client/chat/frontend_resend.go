@@ -53,6 +53,14 @@ type Outgoing struct {
 	Target   string
 	IsShared bool
 
+	// Replaces has the texts that Line may replace if it is an edit; see State.SeenTexts. With IsUnseen, the device has not
+	// displayed the message, and this client's text applies.
+	Replaces []string
+	IsUnseen bool
+
+	// Reaction is set or removed instead of running Line, unless its Seq is 0. Unlike /react, that is idempotent.
+	Reaction comms.Reaction
+
 	// AwaitsQuery delays the outcome until the command's request has ended, so that a form can show a rejection. A typed
 	// command does not set it, because the device's later messages would have to wait as well.
 	AwaitsQuery bool
@@ -68,12 +76,19 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 	if err == nil && o.ReplyTo.Seq != 0 {
 		err = comms.CheckUserName(o.ReplyTo.User)
 	}
+	if err == nil && o.Reaction.Seq != 0 {
+		err = comms.CheckFact(o.Reaction.Fact())
+	}
 	outbox := &c.deviceOutbox
 	if err != nil {
 		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID, Failure: err.Error()})
 		return false
 	}
 	runner := &outgoingRunner{commands: commands{Controller: c, Views: views}, line: o}
+	runner.isEditKnown = !o.IsUnseen
+	for _, text := range o.Replaces { // The device has its pending edits as they were typed.
+		runner.editing.Seen = append(runner.editing.Seen, comms.HashText(text), comms.HashText(syntax.Content(text)))
+	}
 	outbox.running = o.ID
 	ok := runner.run()
 	postponed := outbox.running == ""
@@ -114,6 +129,9 @@ func (s *outgoingRunner) resolveLine() pending.Intent {
 
 // run resolves and runs the line. After a lookup it starts again, and a question goes back to the device.
 func (s *outgoingRunner) run() bool {
+	if s.line.Reaction.Seq != 0 {
+		return s.react()
+	}
 	intent := s.followLinked()
 	if !intent.Waits() && !intent.IsRefused {
 		if o := s.line; o.File != (comms.File{}) {
@@ -150,6 +168,15 @@ func (s *outgoingRunner) run() bool {
 	case !command.Run(s, intent.Line):
 		return false
 	}
+	return true
+}
+
+// react runs a line with Outgoing.Reaction, whose message need not be loaded.
+func (s *outgoingRunner) react() bool {
+	if s.session == nil {
+		return s.refuse("%v", client.ErrClosed)
+	}
+	s.SetFact(s.line.Room, s.line.Reaction.Fact(), "")
 	return true
 }
 

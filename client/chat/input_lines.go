@@ -69,7 +69,7 @@ func (q *Input) Intent() pending.Intent {
 	}
 	sight := pending.Sight{IsPasted: q.st.Draft().IsPasted()}
 	if q.st.Pending.Destination() == nil {
-		sight.Newest = q.st.Current().CommandAt
+		sight.Newest, sight.Editing = q.st.Current().CommandAt, q.st.Current().Editing
 	}
 	return q.Resolve(line, sight)
 }

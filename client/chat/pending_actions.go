@@ -58,7 +58,7 @@ func (c *Controller) resumeChanges(room string) {
 	for _, one := range c.st.Pending.Take(isResumable) {
 		a := c.st.NewAction(room, one.Change, one.Line)
 		a.Input, a.Input.Change = one, comms.Fact{}
-		apply := changeFor(*c.st, room, a.Fact)
+		apply := changeFor(*c.st, a)
 		run := func(ctx context.Context) error {
 			page, err := s.History(ctx, comms.History{Room: room, From: a.Seq, Limit: 1})
 			if err != nil || len(page.Records) == 0 || page.Records[0].Time != one.Time { // A restore reuses numbers.

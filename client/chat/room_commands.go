@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
 )
@@ -73,14 +75,16 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	if fact.Key == comms.FactClosed || leaves {
 		c.givingUp = room
 	}
-	setFact := changeFor(*c.st, room, fact)
 	user, isRole := roles.UserOf(fact.Key)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
 	action := c.State().NewAction(room, fact, cmp.Or(commandFor(fact), c.typed))
 	if c.destination != nil { // The screen already shows that the line waits.
 		action.Since = time.Time{}
 	}
-	notice := ""
+	if action.Kind == pending.ActionEdit {
+		action.Input.Replaces = strings.Join(c.seenTexts(room, action.Seq), " ")
+	}
+	setFact, notice := changeFor(*c.st, action), ""
 	change := func(ctx context.Context) error {
 		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		if requiresOwner && c.grantOperatorIfDenied(ctx, s, err) {

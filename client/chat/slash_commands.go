@@ -29,11 +29,13 @@ type commands struct {
 	selected    uint64               // the selection when that line was entered
 	typed       string               // the line that is running
 	written     *pending.Written     // of that line; nil if a device has entered it
+	editing     pending.Editing      // of that line
+	isEditKnown bool                 // editing.Seen applies to whichever message the line edits
 }
 
 // runIntent runs a resolved line, and reports whether it was accepted.
 func (c *commands) runIntent(intent pending.Intent) bool {
-	c.written = intent.Written
+	c.written, c.editing = intent.Written, intent.Sight.Editing
 	intent.NoteEdit()
 	if intent.Revises != (pending.Revision{}) {
 		return c.revise(c.State().Active, intent.Revises)
@@ -77,6 +79,17 @@ func (c *commands) revise(room string, change pending.Revision) bool {
 	c.persist.savedAt = time.Time{} // Save immediately, or a crash would restore the old text.
 	c.deviceOutbox.revise(state.MessageID(change.ID), c.st.Room(room))
 	return true
+}
+
+// seenTexts returns the hashes of the texts that the running line may replace, if it edits a message.
+func (c *commands) seenTexts(room string, seq uint64) []string {
+	switch {
+	case c.isEditKnown, c.editing.Seq == seq:
+		return c.editing.Seen
+	case c.destination != nil && c.destination.Phase() == pending.PhaseParked: // The message was not stored at Enter.
+		return c.st.PendingTexts(room, seq)
+	}
+	return c.st.SeenTexts(room, seq)
 }
 
 var _ command.Program = (*commands)(nil)

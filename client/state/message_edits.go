@@ -2,7 +2,10 @@ package state
 
 import (
 	"slices"
+	"strings"
 
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -42,6 +45,36 @@ func (r *Room) applyEdit(rec comms.Record, s State) {
 			r.LastDeletion = max(r.LastDeletion, rec.Seq)
 		}
 	}
+}
+
+// SeenTexts returns the hashes of the texts that an edit of a message may replace if it begins now: the displayed one, and
+// those that the user's pending edits set or replace. See client.Session.RewriteSeen.
+func (s State) SeenTexts(room string, seq uint64) (hashes []string) {
+	if r := s.Room(room); r != nil {
+		if l, isLoaded := r.MessageOf(seq); isLoaded {
+			hashes = append(hashes, comms.HashText(r.Whole(l).Text()))
+		}
+	}
+	return append(hashes, s.PendingTexts(room, seq)...)
+}
+
+// PendingTexts is like SeenTexts without the displayed text.
+func (s State) PendingTexts(room string, seq uint64) (hashes []string) {
+	for _, a := range s.Pending.ActionsIn(room) {
+		if a.Kind == pending.ActionEdit && a.Seq == seq {
+			hashes = append(hashes, comms.HashText(a.Fact.Value))
+			hashes = append(hashes, strings.Fields(a.Input.Replaces)...)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(hashes)))
+}
+
+// editedMessage returns the number of the message that a draft edits, or 0.
+func editedMessage(draft string) (seq uint64) {
+	if args, isEdit := strings.CutPrefix(draft, "/edit "); isEdit {
+		seq, _ = syntax.CutNumber(args)
+	}
+	return seq
 }
 
 // newestTexts has the current text of the messages that were edited or deleted, by sequence.

@@ -27,8 +27,7 @@ func (l Line) IsPart() bool {
 	return ok
 }
 
-// MayHaveParts reports whether fact edits or deletes a single message that may be multipart. That is the case if the
-// message is known to be multipart, if it is not loaded, or if its new text is too long for one record.
+// MayHaveParts reports whether fact deletes a single message that is known to be multipart, or is not loaded.
 func (s State) MayHaveParts(room string, fact comms.Fact) bool {
 	seqs, _ := fact.Messages()
 	if len(seqs) != 1 {
@@ -39,7 +38,7 @@ func (s State) MayHaveParts(room string, fact comms.Fact) bool {
 		return true
 	}
 	i := r.index(seqs[0])
-	return i < 0 || r.Lines[i].IsPart() || len(fact.Value) > comms.MaxContent
+	return i < 0 || r.Lines[i].IsPart()
 }
 
 // sameMessage reports whether two IDs from the same user are parts of the same message.

@@ -129,7 +129,11 @@ func (s State) Edit(change func(lineedit.Input) lineedit.Input) State {
 		if !strings.HasPrefix(r.Draft.String(), "/") {
 			r.CommandAt = r.Last
 		}
+		before := editedMessage(r.Draft.String())
 		r.Draft = change(r.Draft.WithKilled(killed))
+		if seq := editedMessage(r.Draft.String()); seq != before {
+			r.Editing = pending.Editing{Seq: seq, Seen: s.SeenTexts(r.Name, seq)}
+		}
 		killed = r.Draft.Killed()
 	})
 	s.Killed = killed

@@ -42,6 +42,7 @@ func (a action) outgoing() chat.Outgoing {
 		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply.Answer, ReplyTime: a.Reply.Time,
 		InThread: a.Thread, File: a.File, AfterFile: a.After, AlsoInRoom: a.Also, Sight: a.Sight.Sight, Linked: a.Linked,
 		AwaitsQuery: a.Awaits, Age: time.Duration(max(0, a.Age)) * time.Millisecond,
+		Replaces: a.Replaces, IsUnseen: a.IsUnseen, Reaction: a.Reaction,
 	}
 	if a.Linked != 0 && a.Reply.User == "" { // The thread is from a URL.
 		o.ReplyTo = comms.Answer{}

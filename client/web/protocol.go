@@ -54,6 +54,10 @@ type action struct {
 	Linked uint64 // "send": see chat.Outgoing
 	Awaits bool   // "send": see chat.Outgoing.AwaitsQuery
 
+	Replaces []string       // "send": see chat.Outgoing
+	IsUnseen bool           // "send": see chat.Outgoing
+	Reaction comms.Reaction // "send": see chat.Outgoing
+
 	Data string // "subscribe": the value of comms.SetSubscription; "passkey": see attestedPasskey
 
 	Panel string // "panel": the dialog to show; empty closes it. "hello": the dialog that is open

@@ -106,6 +106,9 @@
  * @property {number} [linked] the message that was still being opened, whose thread gets the text
  * @property {string} [target] ID of the message that line changes, which had no number yet
  * @property {MessageRef} [lastOwn] what a command without a number is expected to change; the server decides
+ * @property {string[]} [replaces] the texts that an edit may replace
+ * @property {boolean} [isUnseen] the page lacks the message of an edit, and this is the first attempt
+ * @property {{seq: number, emoji: string, back: boolean}} [reaction] is set or removed in place of line
  * @property {string[]} [tabs] the completions that it waits for; see early_tabs.js
  * @property {Question} [question] waits for the user's answer
  * @property {string} [panel] the dialog in which the text of a "go" was typed

@@ -96,7 +96,15 @@ type Sight struct {
 	IsPasted   bool   // the line's first word was pasted
 	IsSending  bool   // an earlier line was still waiting in the front end
 
+	Editing Editing // what the message said when the user began to type an /edit with its number
+
 	Previous *Written // of the line that the user had entered before this one; may be nil
+}
+
+// Editing is the start of an edit. The zero value means that it is unknown.
+type Editing struct {
+	Seq  uint64
+	Seen []string // see State.SeenTexts
 }
 
 // Revision replaces the text of an untransmitted message, or discards the message or the action if Text is empty.

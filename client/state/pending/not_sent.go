@@ -27,6 +27,8 @@ type NotSent struct {
 	// Change is set if the next start sends the command unasked. Time is that of the message which it changes.
 	Change comms.Fact `json:"change,omitzero"`
 	Time   int64      `json:"time,omitempty"`
+	// Replaces has the hashes of the texts that an edit may replace, separated by spaces; see State.SeenTexts.
+	Replaces string `json:"replaces,omitempty"`
 }
 
 // IsBoundToRoom reports whether the line must not run in another room.

@@ -17,7 +17,7 @@ import {showNotice} from './notices.js'
 import {answer, discard, failEntries, newEntry, notOpened, onAnswer, post, questions, run} from './outbox.js'
 import {
 	changeEntry, changeFor, findOwn, impliedMessage, isSameMessage, isSureTarget, lastOwnMessage, noteSubmitted, previousEntry,
-	questionAbout,
+	questionAbout, withReplaced,
 } from './own_messages.js'
 import {closePanel, openPanel} from './panels.js'
 import {showPosted} from './posted.js'
@@ -39,7 +39,7 @@ const maxActionBytes = 1e6
 export function entryFor(text) {
 	const {edit, reply} = context
 	const tabs = keepTabs()
-	if (edit && !state.failure) return text ? {...changeEntry(edit, text), tabs} : askToDelete(edit)
+	if (edit && !state.failure) return text ? {...editEntry(edit, text), tabs} : askToDelete(edit)
 	const implied = impliedMessage(text)
 	if (implied && isSureTarget(implied)) return changeFor(implied, text, tabs)
 	/** @type {Entry} */
@@ -50,9 +50,19 @@ export function entryFor(text) {
 	else if (entry.command) entry.line = tabs.length ? '' : describedLine(text)
 	if (mayMeanLastMessage(text)) entry.lastOwn = lastOwnMessage()
 	if (state.failure && !placeIn(text)) entry.failure = notOpened
-	if (!state.inThread || !state.thread) return entry
+	if (!state.inThread || !state.thread) return withReplaced(entry)
 	const root = draftRoot?.seq === state.thread.seq ? draftRoot : withTime(state.thread)
-	return {...entry, reply: root, also: alsoInRoom.checked}
+	return withReplaced({...entry, reply: root, also: alsoInRoom.checked})
+}
+
+/**
+ * editEntry returns the entry of the open edit, which replaces only what the user saw when it began.
+ * @param {MessageRef & {replaces?: string[]}} edit
+ * @param {string} text
+ */
+function editEntry(edit, text) {
+	const entry = changeEntry(edit, text)
+	return edit.replaces ? {...entry, replaces: edit.replaces, isUnseen: false} : entry
 }
 
 /** keepOpenEdit lists a changed edit as not sent, before a reply or another edit replaces it. */
@@ -152,7 +162,7 @@ onAnswer((entry, option) => {
 		discard(entry.id)
 		noteSubmitted(change)
 	} else {
-		answer(entry, option)
+		answer(withReplaced({...entry, line: option.line}), option)
 		noteSubmitted({...entry, question: undefined, line: option.line})
 	}
 })
@@ -223,7 +233,8 @@ export function startEdit(message) {
 	if (seq) writeIn(isOnlyInThread || hasThreadFocus, false)
 	if (!context.edit || !isSameMessage(context.edit, own)) {
 		keepOpenEdit()
-		setContext({edit: {seq, id, text}})
+		// A pending completion will change the text.
+		setContext({edit: {seq, id, text, replaces: own.tabs?.length ? undefined : own.versions}})
 		keepTabs(own.tabs ?? [])
 	}
 	focusInput()

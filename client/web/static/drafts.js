@@ -4,7 +4,7 @@ import {$, find, input} from './dom.js'
 import {placeOf, state} from './state.js'
 import {keysOf, load, trySave} from './storage.js'
 
-/** @typedef {{reply?: Reply, edit?: MessageRef & {text: string}}} Context */
+/** @typedef {{reply?: Reply, edit?: MessageRef & {text: string, replaces?: string[]}}} Context */
 
 /** @type {Map<string, string>} the values for which the storage had no space */
 const unsaved = new Map()

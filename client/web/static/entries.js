@@ -34,6 +34,13 @@ export const pendingEntries = () => entries().filter(entry => entry.room === sta
 /** @param {Entry} entry may be an edit or a deletion; see changeIn */
 export const changeOf = entry => entry.command ? changeIn(entry.line || entry.text) : undefined
 
+/** @param {Entry} entry is an edit of a stored message that a later one replaces, so that its own failure is irrelevant */
+export function isSuperseded(entry) {
+	const {seq, text} = changeOf(entry) ?? {}
+	const isLater = (/** @type {Entry} */ other) => other.at > entry.at && !other.failure && !other.question
+	return !!seq && !!text && entries().some(other => other.room === entry.room && isLater(other) && changeOf(other)?.seq === seq)
+}
+
 /**
  * @param {Entry} message
  * @param {Entry} edit

@@ -5,10 +5,12 @@ import {input} from './dom.js'
 import {context, isEmptyDraft, noteRestored, saveDraft, setContext} from './drafts.js'
 import {entryOf} from './entries.js'
 import {describe} from './intent.js'
+import {closeThread, openThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
 import {discard} from './outbox.js'
+import {withReplaced} from './own_messages.js'
 import {state} from './state.js'
-import {alsoInRoom} from './thread.js'
+import {alsoInRoom, threadCoversRoom} from './thread.js'
 
 /** @param {Entry} entry a command that returns to the input. It may have been a reply, as /schedule can be. */
 function restoreReply({reply, thread, also}) {
@@ -36,7 +38,15 @@ export function offerCorrection(entry) {
 export function retryEntry(id) {
 	const entry = entryOf(id)
 	if (entry?.files && !attachedTo(id).length) recallEntry(id)
-	else if (entry) postWithFiles({...entry, failure: '', retriedAt: Date.now()}, attachedTo(id))
+	else if (entry) postWithFiles(withReplaced({...entry, failure: '', retriedAt: Date.now()}), attachedTo(id))
+}
+
+/** @param {Entry} entry of the chosen room moves the input to the thread in which it was written, or else to the room */
+function returnToPlace({thread, reply, also}) {
+	if (!thread || !reply) return threadCoversRoom() ? closeThread() : writeIn(false)
+	if (reply.seq === state.thread?.seq) writeIn(true)
+	else openThread(reply)
+	alsoInRoom.checked ||= !!also
 }
 
 /** The input after the last recallEntry, and what that text was written for. */
@@ -46,13 +56,14 @@ let recalled = {text: '', target: ''}
 export function recallEntry(id) {
 	const entry = entryOf(id)
 	if (!entry) return
+	if (entry.room === state.room && (entry.thread || state.inThread)) returnToPlace(entry)
 	const target = entry.command ? id : `${entry.room}/${entry.reply?.seq}`
 	const continues = recalled.target === target && recalled.text === input.value
 	if (!isEmptyDraft() && !continues) return showNotice('Send or delete your draft first.')
 	if (entry.files && !attachedTo(id).length) showNotice(`Attach ${entry.files} again.`)
 	const isElsewhere = entry.room !== state.room && !entry.opens // A message's number must not move to another room.
 	const text = entry.command && isElsewhere ? entry.text.replace(/^\S+ +#\d+ */, '') : entry.text
-	if (entry.command && entry.room === state.room && !!entry.thread === state.inThread) restoreReply(entry)
+	if (entry.command && entry.room === state.room) restoreReply(entry)
 	input.value = [input.value, entry.shown ?? text].filter(Boolean).join('\n')
 	recalled = {text: input.value, target}
 	if (!continues) noteRestored(entry)

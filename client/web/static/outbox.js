@@ -30,7 +30,7 @@ export const awaited = new Map()
 const staleAfter = 60_000
 
 /**
- * runsOnce reports whether an entry must not be repeated. A second /react would undo the first.
+ * runsOnce reports whether an entry must not be repeated. A second typed /react would undo the first.
  * @param {Entry} entry
  */
 const runsOnce = entry => !!entry.command && !entry.repeat
@@ -97,7 +97,7 @@ function transmit(entry) {
 		const {onScreen, newest, isBlank} = sight()
 		if (entry.sight?.isBlank) entry.sight = {...entry.sight, onScreen, newest, isBlank}
 	}
-	rewrite({...entry, isNew: false, sentBy: entry.sentBy === '' || entry.sentBy === pageID ? pageID : 'several'})
+	rewrite({...entry, isNew: false, isUnseen: false, sentBy: entry.sentBy === '' || entry.sentBy === pageID ? pageID : 'several'})
 	transmitted.add(entry.id)
 	if (runsOnce(entry)) running.add(entry.id)
 	const target = entry.target ? entryOf(entry.target) : null

@@ -9,7 +9,10 @@ import {newEntry} from './outbox.js'
 import {state} from './state.js'
 import {isUntransmitted} from './take_back.js'
 
-/** @typedef {MessageRef & {text: string, tabs?: string[], isInView: boolean}} OwnMessage */
+/**
+ * The versions are the stored text and those of the pending edits, any of which the next edit may find.
+ * @typedef {MessageRef & {text: string, versions: string[], tabs?: string[], isInView: boolean}} OwnMessage
+ */
 
 /**
  * @param {MessageRef} a
@@ -28,12 +31,14 @@ export function ownMessages() {
 	/** @type {OwnMessage[]} */
 	let messages = findAll($('chat'), 'div[data-seq] > .editable').map(message => {
 		const {seq, sent: id} = message.parentElement?.dataset ?? {}
-		return {seq: Number(seq), id, text: message.dataset.source ?? '', isInView: view.contains(message)}
+		const text = message.dataset.source ?? ''
+		return {seq: Number(seq), id, text, versions: [text], isInView: view.contains(message)}
 	})
 	for (const entry of pendingEntries()) {
 		const {id, text, tabs, command, file} = entry
+		const unsent = {seq: 0, id, text: text.replace(/^\/\//, '/'), versions: [], tabs, isInView: isInView(entry)}
 		if (command) messages = withChange(messages, entry)
-		else if (text && !file) messages.push({seq: 0, id, text: text.replace(/^\/\//, '/'), tabs, isInView: isInView(entry)})
+		else if (text && !file) messages.push(unsent)
 	}
 	return messages
 }
@@ -50,8 +55,22 @@ function withChange(messages, command) {
 	const target = named.seq || named.id ? named : last
 	return messages.flatMap(message => {
 		if (!target || !isSameMessage(message, target)) return message
-		return change.text ? {...message, text: change.text, tabs: command.tabs} : []
+		const versions = [...new Set([...message.versions, change.text])]
+		return change.text ? {...message, text: change.text, versions, tabs: command.tabs} : []
 	})
+}
+
+/**
+ * withReplaced adds to an edit what the user now sees of its message, so that it cannot undo an edit from another device.
+ * @param {Entry} entry
+ * @returns {Entry}
+ */
+export function withReplaced(entry) {
+	const change = changeOf(entry)
+	if (!change?.text) return entry
+	const target = change.seq || entry.target ? {seq: change.seq, id: entry.target} : entry.lastOwn
+	const message = target && findOwn(target)
+	return {...entry, replaces: message?.versions, isUnseen: !message}
 }
 
 /** @returns {MessageRef | undefined} the user's last message in the room or thread that has the input */
@@ -149,7 +168,7 @@ export function changeEntry(message, text) {
 	const seq = message.seq || findOwn(message)?.seq
 	const line = [text ? '/edit' : '/delete', seq && '#' + seq, text].filter(Boolean).join(' ')
 	const entry = {...newEntry(state, line), line, command: true, repeat: true, target: seq ? undefined : message.id}
-	return text ? {...entry, shown: text} : entry
+	return text ? withReplaced({...entry, shown: text}) : entry
 }
 
 // What the user does in a dialog, such as Send later, counts as an Enter too.

@@ -12,7 +12,7 @@ import {abandon, arrive, catchUp, enterFirstPlace, failUnasked, follow, resolve}
 import {$, dialog, find, parse, updateChildren} from './dom.js'
 import {hasDraft} from './drafts.js'
 import {applyTab, requestTab} from './early_tabs.js'
-import {entries, entryOf} from './entries.js'
+import {entries, entryOf, isSuperseded} from './entries.js'
 import {offerCorrection} from './failed_entries.js'
 import {applyDescription, describe} from './intent.js'
 import {watchCards} from './late_cards.js'
@@ -23,7 +23,7 @@ import {ask, awaited, discard, resend, run, settle, showOutbox, takeRunning, tra
 import {applyPanel, closePanel, openPanel, restorePanel, showListed, showMessageMenu, showPanel} from './panels.js'
 import {changePlace, showRoom} from './place.js'
 import {openStartedCall} from './posted.js'
-import {hideReactions, settleReaction, showReactions} from './reactions.js'
+import {hideReactions, showReactions} from './reactions.js'
 import {applyRoomList, clearRoomList, showIndicators} from './room_list.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
@@ -227,8 +227,8 @@ function resume() {
  */
 function applyOutcome(id, failure) {
 	if (id === 'invitation') return signIn.forgetInvitation()
-	settleReaction(id, failure)
 	const entry = entryOf(id)
+	if (entry && isSuperseded(entry)) return settle(id, '')
 	if (failure && entry) withholdAfter(entry)
 	if (failure && entry?.opens && !entry.opened) return abandon(id, failure)
 	if (failure && entry && !entry.opened && !awaited.has(id) && offerCorrection({...entry, failure})) discard(id)
@@ -274,6 +274,7 @@ function handleStorage(e) {
 		transmitWaiting()
 		callRoll()
 		showOutbox()
+		showReactions()
 		restoreScroll()
 	}
 }

@@ -1,14 +1,10 @@
-// The user's reactions appear before the server has stored them. They are drawn over its rows, and taken off for each frame.
+// The reactions and votes in the outbox are drawn over the server's rows, and taken off for each frame.
 import {$, findAll} from './dom.js'
-import {run} from './outbox.js'
-import {state} from './state.js'
+import {pendingEntries} from './entries.js'
+import {showNotice} from './notices.js'
+import {newEntry, post} from './outbox.js'
+import {isPlaceholder, state} from './state.js'
 
-/** How long after its confirmation a reaction's row may arrive, in milliseconds. */
-const rowDelay = 500
-
-/** @typedef {{room: string, label: string, seq: number, emoji: string, on: boolean}} Reaction */
-/** @type {Map<string, Reaction & {requested: boolean}>} by the ID of the command */
-const pending = new Map()
 /** @type {(() => void)[]} */
 const undoings = []
 
@@ -30,32 +26,16 @@ const isOn = button => button?.getAttribute('aria-pressed') === 'true'
  * @param {string} text
  */
 export function react(seq, text) {
+	if (isPlaceholder(state.room)) return // The number would apply to the room that opens.
 	const emoji = text.replaceAll('\uFE0F', '')
-	const on = !messagesOf(seq).some(message => isOn(buttonFor(message, emoji)))
-	const earlier = [...pending.values()].find(one => one.room === state.room && one.seq === seq && one.emoji === emoji)
-	if (earlier) earlier.on = on // The command toggles what is stored, so it must wait for the earlier one.
-	else request({room: state.room, label: state.label, seq, emoji, on})
+	const back = messagesOf(seq).some(message => isOn(buttonFor(message, emoji)))
+	const line = `/react #${seq} ${emoji}`
+	try {
+		post({...newEntry(state, line), line, command: true, repeat: true, reaction: {seq, emoji, back}})
+	} catch {
+		showNotice('Not sent: the browser has no space to keep the reaction.')
+	}
 	showReactions()
-}
-
-/** @param {Reaction} reaction */
-function request(reaction) {
-	const id = run(`/react #${reaction.seq} ${reaction.emoji}`, reaction)
-	if (id) pending.set(id, {...reaction, requested: reaction.on})
-}
-
-/**
- * @param {string} id of a command that has ended
- * @param {string} failure
- */
-export function settleReaction(id, failure) {
-	const reaction = pending.get(id)
-	if (!reaction) return
-	setTimeout(() => {
-		const wasToggled = pending.delete(id) && reaction.on !== reaction.requested
-		if (wasToggled && !failure) request(reaction)
-		showReactions()
-	}, failure ? 0 : rowDelay)
 }
 
 export function hideReactions() {
@@ -64,10 +44,10 @@ export function hideReactions() {
 
 export function showReactions() {
 	hideReactions()
-	for (const {room, seq, emoji, on} of pending.values()) {
-		for (const message of room === state.room ? messagesOf(seq) : []) {
+	for (const {seq, emoji, back} of pendingEntries().flatMap(entry => entry.reaction ?? [])) {
+		for (const message of messagesOf(seq)) {
 			const button = buttonFor(message, emoji)
-			if (isOn(button) === on) continue
+			if (isOn(button) !== back) continue
 			const toggled = button ?? addButton(message, emoji)
 			toggle(toggled)
 			undoings.push(() => toggle(toggled))

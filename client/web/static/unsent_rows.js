@@ -84,6 +84,7 @@ function showButtons(row, entry) {
 /** @param {string} command may be that of a button, which the user has never seen */
 function inWords(command) {
 	return command.replace(/^\/poll /, 'Poll: ')
+		.replace(/^\/react #\d+ /, 'Reaction: ')
 		.replace(/^\/schedule cancel \d+$/, 'Cancelling a scheduled message')
 		.replace(/^\/schedule send \d+$/, 'Sending a scheduled message now')
 		.replace(/^\/schedule (\d.*):\n/, 'Scheduling ($1): ')
@@ -110,7 +111,7 @@ function showEntry(entry, shown, isFailed) {
 		row.id = entry.id
 		row.dataset.user = entry.user
 		if (!entry.command) row.tabIndex = -1
-		find(row, '[data-do=recall]', HTMLElement).hidden = !!entry.file
+		find(row, '[data-do=recall]', HTMLElement).hidden = !!entry.file || !!entry.reaction
 		showUser(row)
 		setTimeout(() => document.getElementById(entry.id)?.classList.add('late'), state.online ? noticeableWait : 0)
 	}

@@ -98,6 +98,6 @@ func TestLongWebAnswersWithoutServer(t *testing.T) {
 	page.await("!$('.reactions > *').checkVisibility()")
 	d.must(d.sessions["bob"].SetFact(t.Context(), "tea", comms.Fact{Key: comms.FactArchived, Value: "yes"}))
 	release()
-	page.see("#notice", "archived")
+	page.see("#outbox .failed", "archived")
 	page.see(".reactions [aria-pressed=true]", "1")
 }
