@@ -48,10 +48,10 @@ var errSSOExpired = errors.New("the sign-in has expired, was begun in another br
 
 // Provider is a single sign-on provider. Its errors are shown to the user.
 type Provider interface {
-	// LoginURL returns the provider's page at which a sign-in begins. With switchUser, it asks for a new login.
-	LoginURL(ctx context.Context, state, nonce, verifier string, switchUser bool) (string, error)
-	// Identify redeems the code of a callback. It rejects a login that the provider dates before switchedAt.
-	Identify(ctx context.Context, code, nonce, verifier string, switchedAt time.Time) (signon.Identity, error)
+	// LoginURL returns the provider's page at which a sign-in begins.
+	LoginURL(ctx context.Context, attempt signon.Attempt) (string, error)
+	// Identify redeems the code of a callback. It rejects a login that the provider dates before attempt.SwitchedAt.
+	Identify(ctx context.Context, code string, attempt signon.Attempt) (signon.Identity, error)
 }
 
 // Identities is the gateway's access to the accounts' identities.
@@ -81,6 +81,16 @@ func sign(key []byte, purpose, text string) string {
 
 // flow is one visit to the provider. If the user must log in again, random ends with a dash and the Unix time of the start.
 type flow struct{ cookie, then, random string }
+
+// repeatedMark begins the random part of a flow that is repeated with the standard scopes.
+const repeatedMark = "_"
+
+func (f flow) attempt() signon.Attempt {
+	return signon.Attempt{
+		State: f.state(), Nonce: f.derive("nonce"), Verifier: f.derive("verifier"),
+		SwitchedAt: f.switchedAt(), StandardScopes: strings.HasPrefix(f.random, repeatedMark),
+	}
+}
 
 func (f flow) derive(purpose string) string {
 	return sign([]byte(f.cookie), purpose, f.then+"."+f.random)
@@ -132,11 +142,14 @@ func (h *Handler) serveSSOStart(w http.ResponseWriter, r *http.Request) {
 	if query.Has(thenDevice) {
 		f.then = thenDevice
 	}
-	switchUser := query.Has("switch") || h.mayHaveNewUser(r)
-	if switchUser {
+	if query.Has("switch") || h.mayHaveNewUser(r) {
 		f.random += fmt.Sprint("-", time.Now().Unix())
 	}
-	page, err := h.opts.SSO.Provider.LoginURL(r.Context(), f.state(), f.derive("nonce"), f.derive("verifier"), switchUser)
+	h.sendToProvider(w, r, f)
+}
+
+func (h *Handler) sendToProvider(w http.ResponseWriter, r *http.Request, f flow) {
+	page, err := h.opts.SSO.Provider.LoginURL(r.Context(), f.attempt())
 	if err != nil {
 		h.opts.Logger.Warn("cannot start a single sign-on", "err", err)
 		h.returnToPage(w, r, f.then, signon.Identity{}, err)
@@ -174,12 +187,18 @@ func (h *Handler) serveSSOCallback(w http.ResponseWriter, r *http.Request) {
 		h.returnToPage(w, r, thenChat, signon.Identity{}, errSSOExpired)
 		return
 	}
+	if query.Get("error") == "invalid_scope" && !f.attempt().StandardScopes {
+		h.opts.Logger.Warn("the provider rejects the scopes of a single sign-on, so it is repeated with the standard ones; see --oidc-scopes")
+		f.random = repeatedMark + f.random
+		h.sendToProvider(w, r, f)
+		return
+	}
 	var id signon.Identity
 	var err error
 	if query.Has("error") {
 		err = fmt.Errorf("the provider responded: %.260s", oneLine(query.Get("error")+" "+query.Get("error_description")))
 	} else {
-		id, err = h.opts.SSO.Provider.Identify(r.Context(), query.Get("code"), f.derive("nonce"), f.derive("verifier"), f.switchedAt())
+		id, err = h.opts.SSO.Provider.Identify(r.Context(), query.Get("code"), f.attempt())
 	}
 	if err != nil {
 		h.opts.Logger.Warn("a single sign-on failed", "err", err)

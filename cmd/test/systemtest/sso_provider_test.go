@@ -35,6 +35,8 @@ type providerChange struct {
 	Users  map[string]*providerUser `json:"users,omitempty"`
 	Clock  int                      `json:"clock,omitempty"`
 	Rotate bool                     `json:"rotate,omitempty"`
+
+	RejectedScope string `json:"rejectedScope,omitempty"`
 }
 
 type providerUser struct {

@@ -156,3 +156,40 @@ func checkNoSecrets(t *testing.T, secrets []string, dir string, nodes []*process
 		t.Fatal(err)
 	}
 }
+
+// TestLongSignOnIsRepeatedAfterInvalidScope uses a provider that rejects the scope "groups", as Keycloak does unless the
+// scope is assigned to the client.
+func TestLongSignOnIsRepeatedAfterInvalidScope(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	p, dir := startProvider(t, map[string]*providerUser{"1": employee("ada", "admins")}), t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	gateway := p.startWeb(dir, router)
+	signIn := func() (b ssoBrowser, result string) {
+		b = p.newBrowser()
+		callback := b.authenticate("1")
+		if !strings.Contains(callback, "error=invalid_scope") {
+			t.Fatalf("got the callback %s, want invalid_scope", callback)
+		}
+		response, _ := b.do(p.web+callback, nil)
+		if response.StatusCode == http.StatusOK { // the provider's login page
+			response, _ = b.do(response.Request.URL.String()+"?user=1", nil)
+		}
+		b.do(response.Header.Get("Location"), nil)
+		return b, b.finish(p.web, "ada", "")
+	}
+
+	p.change(providerChange{RejectedScope: "openid"})
+	if _, got := signIn(); !strings.Contains(got, "invalid_scope") {
+		t.Errorf("after a second rejection: got %s, want the provider's error", got)
+	}
+	p.change(providerChange{RejectedScope: "groups"})
+	ada, got := signIn()
+	if got != signedIn {
+		t.Fatalf("got %s", got)
+	}
+	ada.awaitUser(p.web, "ada")
+	awaitLog(t, gateway, "--oidc-scopes")
+	awaitOutput(t, t.TempDir(), 0, "operator", "user", "list", "--data", dir)
+}

@@ -205,16 +205,15 @@ func (c claims) identity(opts Options, asked scopes) (signon.Identity, error) {
 	if id.External, err = c.isExternal(opts.External); err != nil {
 		return signon.Identity{}, err
 	}
-	isUnknown := func(rule Rule) bool {
+	id.MayBeExternal = slices.ContainsFunc(opts.External, func(rule Rule) bool {
 		_, found := c.values(rule.Claim)
-		return c.withholds(rule) || (!found && asked.omits(rule))
-	}
-	id.MayBeExternal = slices.ContainsFunc(opts.External, isUnknown)
+		return !found && asked.omits(rule)
+	})
 	switch {
 	case len(opts.Operator) == 0:
 	case c.checkAny(opts.Operator) == nil:
 		id.Role = signon.RoleOperator
-	case slices.ContainsFunc(opts.Operator, isUnknown): // The user may still match, so the role stays.
+	case slices.ContainsFunc(opts.Operator, c.withholds): // The user may still match, so the role stays.
 	default:
 		id.Role = signon.RoleMember
 	}

@@ -100,7 +100,7 @@ func (p *Provider) discover(ctx context.Context) (*discovery, error) {
 	d.scopes = chooseScopes(p.opts, listed.Scopes)
 	d.oauth = oauth2.Config{
 		ClientID: p.opts.ClientID, ClientSecret: p.opts.ClientSecret, Endpoint: provider.Endpoint(),
-		RedirectURL: p.opts.RedirectURL, Scopes: d.scopes.requested,
+		RedirectURL: p.opts.RedirectURL,
 	}
 	p.cached.Store(d)
 	return d, nil
@@ -135,42 +135,50 @@ func (p *Provider) exchange(ctx context.Context, d *discovery, code, verifier st
 	return token, err
 }
 
-// LoginURL returns the provider's page at which a sign-in begins. With switchUser, it asks the provider to ignore its
-// session.
-func (p *Provider) LoginURL(ctx context.Context, state, nonce, verifier string, switchUser bool) (string, error) {
+// scopesOf returns the scopes that an attempt requests.
+func (d *discovery) scopesOf(attempt signon.Attempt) scopes {
+	if attempt.StandardScopes {
+		return d.scopes.reduced()
+	}
+	return d.scopes
+}
+
+// LoginURL returns the provider's page at which a sign-in begins.
+func (p *Provider) LoginURL(ctx context.Context, attempt signon.Attempt) (string, error) {
 	d, err := p.discover(ctx)
 	if err != nil {
 		return "", err
 	}
-	options := []oauth2.AuthCodeOption{oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)}
-	switch {
+	options := []oauth2.AuthCodeOption{oidc.Nonce(attempt.Nonce), oauth2.S256ChallengeOption(attempt.Verifier)}
+	switch switchUser := !attempt.SwitchedAt.IsZero(); {
 	case switchUser && p.isGoogle():
 		options = append(options, oauth2.SetAuthURLParam("prompt", "select_account"))
 	case switchUser:
 		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", switchMaxAge))
 	}
-	return d.oauth.AuthCodeURL(state, options...), nil
+	config := d.oauth
+	config.Scopes = d.scopesOf(attempt).requested
+	return config.AuthCodeURL(attempt.State, options...), nil
 }
 
 // isGoogle reports whether the provider is the one that cannot be asked for a new login.
 func (p *Provider) isGoogle() bool { return p.opts.Issuer == "https://accounts.google.com" }
 
 // Identify redeems the code with which the provider has sent a browser back, and applies the rules to the user's claims.
-// switchedAt is when LoginURL was called with switchUser, or else zero.
-func (p *Provider) Identify(ctx context.Context, code, nonce, verifier string, switchedAt time.Time) (signon.Identity, error) {
+func (p *Provider) Identify(ctx context.Context, code string, attempt signon.Attempt) (signon.Identity, error) {
 	d, err := p.discover(ctx)
 	if err != nil {
 		return signon.Identity{}, err
 	}
 	ctx = oidc.ClientContext(ctx, p.client)
-	token, err := p.exchange(ctx, d, code, verifier)
+	token, err := p.exchange(ctx, d, code, attempt.Verifier)
 	if err != nil {
-		return signon.Identity{}, redact(p.explainExchange(err), p.opts.ClientSecret, code, verifier)
+		return signon.Identity{}, redact(p.explainExchange(err), p.opts.ClientSecret, code, attempt.Verifier)
 	}
 	idToken, _ := token.Extra("id_token").(string)
-	user, err := p.verify(ctx, d, idToken, nonce)
-	if err == nil && !switchedAt.IsZero() && !p.isGoogle() {
-		err = user.checkLoginAge(time.Since(switchedAt) + loginTolerance)
+	user, err := p.verify(ctx, d, idToken, attempt.Nonce)
+	if err == nil && !attempt.SwitchedAt.IsZero() && !p.isGoogle() {
+		err = user.checkLoginAge(time.Since(attempt.SwitchedAt) + loginTolerance)
 	}
 	var info claims
 	if err == nil {
@@ -179,7 +187,7 @@ func (p *Provider) Identify(ctx context.Context, code, nonce, verifier string, s
 	if err != nil {
 		return signon.Identity{}, redact(err, p.opts.ClientSecret, idToken, token.AccessToken)
 	}
-	id, err := user.identity(p.opts, d.scopes)
+	id, err := user.identity(p.opts, d.scopesOf(attempt))
 	if err == nil && !id.External { // The ID token may have a shorter list, which hides that of the userinfo endpoint.
 		id.External, _ = info.isExternal(p.opts.External)
 	}

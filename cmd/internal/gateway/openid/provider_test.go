@@ -69,7 +69,7 @@ func TestWhichTokensAreAccepted(t *testing.T) {
 		"userinfo is needed":      {want: "userinfo endpoint failed: 403 Forbidden: Bearer (hidden)"},
 		"the token decides":       {idClaims: `,"groups":[]`, userinfo: `{"sub":"1"` + staff + `}`, want: `"groups" is []`},
 	} {
-		id, err := faultyProvider(t, test.idClaims, test.userinfo, test.forged).Identify(t.Context(), "code", "n", "verifier", time.Time{})
+		id, err := faultyProvider(t, test.idClaims, test.userinfo, test.forged).Identify(t.Context(), "code", signon.Attempt{Nonce: "n", Verifier: "verifier"})
 		if test.want == "" && (err != nil || id.Subject != "1") || test.want != "" && !strings.Contains(fmt.Sprint(err), test.want) {
 			t.Errorf("%s: got %+v, %v; want the error %q", name, id, err, test.want)
 		}
@@ -90,7 +90,7 @@ func TestNewLoginMustFollowItsRequest(t *testing.T) {
 		"after the request": {`,"auth_time":96400`, hourAgo, true},
 		"before it":         {`,"auth_time":92800`, hourAgo, false},
 	} {
-		_, err := faultyProvider(t, issued+test.authTime, "", false).Identify(t.Context(), "code", "n", "verifier", test.switchedAt)
+		_, err := faultyProvider(t, issued+test.authTime, "", false).Identify(t.Context(), "code", signon.Attempt{Nonce: "n", SwitchedAt: test.switchedAt})
 		if (err == nil) != test.isAccepted || err != nil && !strings.Contains(err.Error(), "auth_time") {
 			t.Errorf("%s: got the error %v", name, err)
 		}
@@ -279,7 +279,7 @@ func TestNoRuleIsAppliedWithoutItsClaims(t *testing.T) {
 			p := faultyProvider(t, test.idClaims, test.userinfo, false)
 			p.opts.Allow = nil
 			reflect.ValueOf(&p.opts).Elem().FieldByIndex(field.Index).Set(reflect.ValueOf([]Rule{test.rule}))
-			if id, err := p.Identify(t.Context(), "code", "n", "verifier", time.Time{}); (err != nil) != test.fails {
+			if id, err := p.Identify(t.Context(), "code", signon.Attempt{Nonce: "n", Verifier: "verifier"}); (err != nil) != test.fails {
 				t.Errorf("%s, %s: got %+v, %v; want a failure: %t", field.Name, name, id, err, test.fails)
 			}
 		}
@@ -290,7 +290,7 @@ func TestIDTokenDoesNotHideAnExternalUser(t *testing.T) {
 	for groups, userinfo := range map[string]string{`["all"]`: `{"sub":"1","groups":["all","contractors"]}`, `[]`: "", `""`: ""} {
 		p := faultyProvider(t, `,"groups":`+groups, userinfo, false)
 		p.opts.Allow, p.opts.External = nil, []Rule{{"groups", "contractors"}}
-		id, err := p.Identify(t.Context(), "code", "n", "verifier", time.Time{})
+		id, err := p.Identify(t.Context(), "code", signon.Attempt{Nonce: "n", Verifier: "verifier"})
 		if fails := userinfo == ""; (err != nil) != fails || id.External == fails {
 			t.Errorf("userinfo %q: got %+v, %v", userinfo, id, err)
 		}

@@ -36,13 +36,24 @@ func TestUnrequestedClaimGrantsNothing(t *testing.T) {
 		if err := json.Unmarshal([]byte(test.token), &user); err != nil {
 			t.Fatal(err)
 		}
-		wantRole := signon.RoleMember
-		if test.isUnknown {
-			wantRole = signon.RoleUnchanged
-		}
 		id, err := user.identity(opts, chosen)
-		if err != nil || id.External || id.MayBeExternal != test.isUnknown || id.Role != wantRole {
+		if err != nil || id.External || id.MayBeExternal != test.isUnknown || id.Role != signon.RoleMember {
 			t.Errorf("%+v: got %+v, %v", test, id, err)
 		}
+	}
+}
+
+// The rejected scope may have had any name, so every absent claim is unknown.
+func TestRepeatedSignInGrantsNothingForAnAbsentClaim(t *testing.T) {
+	rules := []Rule{{"groups", "a"}}
+	opts := Options{Scopes: []string{"openid", "teams"}, Operator: rules, External: rules}
+	user := claims{"sub": json.RawMessage(`"1"`)}
+	id, err := user.identity(opts, chooseScopes(opts, nil).reduced())
+	if err != nil || !id.MayBeExternal || id.Role != signon.RoleMember {
+		t.Errorf("got %+v, %v", id, err)
+	}
+	opts.Allow = rules
+	if _, err := user.identity(opts, chooseScopes(opts, nil).reduced()); err == nil {
+		t.Error("an absent claim has admitted the user")
 	}
 }

@@ -4,6 +4,7 @@
 //   users   the claims of each user, by subject; null removes the user
 //   clock   seconds by which the provider's clock is ahead
 //   rotate  true replaces the signing key
+//   rejectedScope  a scope that fails with invalid_scope. The scope "profile" then has the claim "groups"
 // It responds with every token and code that the provider has issued.
 import {generateKeyPairSync, randomUUID} from 'node:crypto'
 import {createServer} from 'node:http'
@@ -18,6 +19,7 @@ const users = {}
 const issued = []
 const trueTime = Date.now
 let clock = 0
+let rejectedScope = ''
 Date.now = () => trueTime() + clock * 1000
 
 function newProvider() {
@@ -25,7 +27,10 @@ function newProvider() {
 	const created = new Provider(issuer, {
 		clients: [{client_id: 'px', client_secret: clientSecret, redirect_uris: [redirectURL]}],
 		jwks: {keys: [{...key, kid: randomUUID()}]},
-		claims: {email: ['email', 'email_verified'], profile: ['name', 'preferred_username'], groups: ['groups']},
+		claims: {
+			email: ['email', 'email_verified'], groups: ['groups'],
+			profile: ['name', 'preferred_username', ...rejectedScope ? ['groups'] : []],
+		},
 		cookies: {keys: ['test']},
 		features: {devInteractions: {enabled: false}},
 		pkce: {required: () => true},
@@ -46,7 +51,8 @@ async function control(request, response) {
 	const change = await json(request)
 	Object.assign(users, change.users)
 	clock = change.clock ?? clock
-	if (change.rotate) provider = newProvider()
+	rejectedScope = change.rejectedScope ?? rejectedScope
+	if (change.rotate || change.rejectedScope) provider = newProvider()
 	response.end(JSON.stringify(issued))
 }
 
@@ -56,6 +62,7 @@ async function control(request, response) {
  */
 async function logIn(request, response) {
 	const {session, params, prompt} = await provider.interactionDetails(request, response)
+	if (params.scope.split(' ').includes(rejectedScope)) return provider.interactionFinished(request, response, {error: 'invalid_scope'})
 	const accountId = new URL(request.url, issuer).searchParams.get('user') ?? (prompt.name === 'login' ? '' : session?.accountId)
 	if (!accountId) {
 		response.setHeader('Content-Type', 'text/html')
