@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// The name of a private room cannot be guessed, and a client forgets it when its user is banned. The room's shard
-// therefore invites each user who becomes a member, whether by a new role or because a ban has ended.
+// The name of a private room cannot be guessed, and a client forgets it when its user is removed. The room's shard
+// therefore invites each user who becomes a member.
 
 // inviteMember invites the user whom a record has let into a private room. The record's author appears as the sender
 // of the invitation. The caller holds p.mu.

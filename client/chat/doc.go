@@ -107,7 +107,7 @@
 //     several rooms. Other commands and scripts prefer a room's name to another room's title. After a change of
 //     title, a running client also checks the previous title.
 //   - A user's messages in a room keep their order. Deletions, reactions and moderation can overtake them, and
-//     archiving and leaving wait for them. A ban from a private room takes effect before later text is sent there.
+//     archiving and leaving wait for them. A removal from a private room takes effect before later text is sent there.
 //   - In slow mode, up to three messages can wait. If the user leaves or quits, the shard posts them, unless it crashes
 //     first.
 //   - Quitting waits up to 5 s, and lists what remains. The next start sends messages, edits, deletions, reactions and

@@ -283,7 +283,7 @@ func (q *Input) offerCorrection(d *pending.Destination) bool {
 // lines fail too.
 func (q *Input) dropLine(d *pending.Destination, reason string) {
 	line, _ := syntax.Parse(d.Lines[0].Line)
-	guardsText := line.Command == "ban" && comms.IsPrivate(d.Room) && slices.ContainsFunc(d.Lines, pending.Intent.HasText)
+	guardsText := line.RemovesReader() && comms.IsPrivate(d.Room) && slices.ContainsFunc(d.Lines, pending.Intent.HasText)
 	if d.IsElsewhere() || opensThread(d.Lines[0]) || guardsText {
 		q.fail(d, reason)
 		return

@@ -295,7 +295,7 @@ func describeUnreached(ctx context.Context, s *client.Session, profiles *people.
 		return ""
 	}
 	settings := roles.In(facts)
-	members := append(settings.Users(comms.RoleMember, comms.RoleOwner), settings.Returning()...)
+	members := settings.Users(comms.RoleMember, comms.RoleOwner)
 	var unknown, unreachable, outsiders, externals, notices []string
 	for _, name := range names {
 		switch i := slices.IndexFunc(accounts, func(p comms.Profile) bool { return p.User == name }); {

@@ -90,7 +90,7 @@ func TestMuteKeepsUserInPrivateRoom(t *testing.T) {
 		a := inTwoRooms(t)
 		a.st = a.st.Apply(client.Joined{Room: board, Users: []string{"ada", "bob"}, Count: 2}).Open(board)
 		a.typed("/mute bob\n")
-		if !strings.Contains(a.st.Notice, "/ban NAME removes a member") || a.st.Current().Draft.String() != "/mute bob" {
+		if !strings.Contains(a.st.Notice, "/kick NAME removes a member") || a.st.Current().Draft.String() != "/mute bob" {
 			t.Errorf("it says %q", a.st.Notice)
 		}
 	})

@@ -31,7 +31,7 @@ func (c *core) findBots(room string) {
 		}
 	}
 	effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
-		readers, returning, err := people.Readers(ctx, s, room)
+		readers, err := people.Readers(ctx, s, room)
 		if refusal.Is(err) {
 			return noteResponse
 		}
@@ -49,7 +49,7 @@ func (c *core) findBots(room string) {
 			if r == nil || r.Bots.Asked != asked {
 				return
 			}
-			*st = st.Update(room, func(r *state.Room) { r.Readers, r.Returning = readers, returning })
+			*st = st.Update(room, func(r *state.Room) { r.Readers = readers })
 			if err != nil {
 				return
 			}

@@ -33,7 +33,7 @@ func TestSenderLearnsWhichMentionsReachNobody(t *testing.T) {
 			{"go", overlong, "no account is named @" + overlong + ", so that mention reaches nobody"},
 			{"go", "bob eve", "external users cannot see public rooms, so your message does not reach eve"},
 			{"go", "max nia", "your mention does not reach max, nia, who cannot read messages"},
-			{private, "bob cy eve", "only members can see your message, so it does not reach cy"},
+			{private, "bob cy eve", "only members can see your message, so it does not reach cy, eve"},
 		} {
 			if got := describeUnreached(ctx, s, &people.Cache{}, c.room, strings.Fields(c.names)); got != c.want {
 				t.Errorf("%s in %s: got %q, want %q", c.names, c.room, got, c.want)

@@ -69,6 +69,7 @@ func handlers() map[string]handler {
 		"dnd":            {run: withArgs(Program.Pause)},
 		"move":           {run: withArgs(runMove)},
 		"ban":            {run: rejectInDirectMessages(runModeration("ban", ""))},
+		"kick":           {run: rejectInDirectMessages(runModeration("none", comms.RoleMember))},
 		"unban":          {run: rejectInDirectMessages(runModeration("unban", comms.RoleBanned))},
 		"purge":          {run: runClean},
 		"mute":           {run: rejectInDirectMessages(runMute)},
@@ -200,7 +201,7 @@ func runNames(p Program, line syntax.Parsed) bool {
 		st.Profiles = cmp.Or(st.Profiles, &people.Cache{})
 		p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (_ Lines, err error) {
 			if comms.IsPrivate(room) {
-				readers, _, err = people.Readers(ctx, s, room)
+				readers, err = people.Readers(ctx, s, room)
 			} else if listsMembers {
 				users, page, _ := st.Profiles.Members(ctx, s, room, "") // After an error, the list has only the users who are present.
 				readers, size = users, page.Size

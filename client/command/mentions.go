@@ -104,7 +104,7 @@ func mentionedUsers(st state.State, text string) (notified, outsiders, unreachab
 		isUser := user != "" && user != st.User && (st.KnowsUser(user) || st.IsListedMember(user))
 		isOutside := isUser && st.Profiles.Get(user).External
 		if comms.IsPrivate(st.Active) {
-			isOutside = readers != nil && !readers.Has(user) && !st.Current().Returning.Has(user)
+			isOutside = readers != nil && !readers.Has(user)
 		}
 		switch {
 		case !isUser || slices.Contains(slices.Concat(notified, outsiders, unreachable), user):

@@ -179,7 +179,7 @@ func titleFacts(typed string, args []string) ([]comms.Fact, error) {
 }
 
 // runModeration returns the implementation of a moderation command for the active room. If requiredSanction is set,
-// the target user must currently have that ban or mute.
+// the target user must currently have that ban, mute or membership.
 func runModeration(action, requiredSanction string) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool {
 		args := strings.Fields(line.Args)
@@ -212,7 +212,7 @@ func runMember(p Program, line syntax.Parsed) bool {
 // replace the user's member role.
 func runMute(p Program, line syntax.Parsed) bool {
 	if comms.IsPrivate(p.State().Active) {
-		p.Say("users cannot be muted in a private room; /ban NAME removes a member")
+		p.Say("users cannot be muted in a private room; /kick NAME removes a member")
 		return false
 	}
 	return runModeration("mute", "")(p, line)

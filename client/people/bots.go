@@ -88,12 +88,11 @@ func BotsOf(ctx context.Context, directory Directory, owner string) (names []str
 	}
 }
 
-// Readers returns the users who can read a private room, and those who will when their ban ends. Both are sorted.
-func Readers(ctx context.Context, s *client.Session, room string) (users, returning []string, err error) {
+// Readers returns the sorted users who can read a private room.
+func Readers(ctx context.Context, s *client.Session, room string) ([]string, error) {
 	if pair := comms.RoomPeople(room); pair != nil {
-		return pair, nil, nil
+		return pair, nil
 	}
 	facts, err := s.Facts(ctx, room)
-	settings := roles.In(facts)
-	return settings.Users(comms.RoleOwner, comms.RoleMember, comms.RoleMuted), settings.Returning(), err
+	return roles.In(facts).Users(comms.RoleOwner, comms.RoleMember, comms.RoleMuted), err
 }

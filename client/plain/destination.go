@@ -109,7 +109,7 @@ func (p *lineClient) announceExternals() {
 	st.Profiles = cmp.Or(st.Profiles, &p.unprintedProfiles)
 	if readers := st.Current().Readers; readers != nil && st.Server.Private {
 		due := st.Profiles.Due(st.Now) // An account may have become external.
-		p.loadProfiles(st.Profiles, readers.With(st.Current().Returning...).With(due...)...)
+		p.loadProfiles(st.Profiles, readers.With(due...)...)
 	}
 	notice := st.ExternalNotice(st.Current())
 	if st.Current().Audience.Ownerless {

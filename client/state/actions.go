@@ -37,7 +37,7 @@ func (s State) NewAction(room string, fact comms.Fact, line string) *pending.Act
 		a.Kind = pending.ActionSlowOff
 	case fact.Key == comms.FactArchived, fact.Key == comms.FactClosed, isRole && user == s.User:
 		a.Kind = pending.ActionFinal
-	case isRole && fact.Value == comms.RoleBanned && comms.IsPrivate(room):
+	case isRole && (fact.Value == comms.RoleBanned || fact.Value == "") && comms.IsPrivate(room):
 		a.Kind = pending.ActionRemoval
 	}
 	a.Input.Time = s.TimeOf(room, a.Seq)

@@ -41,7 +41,7 @@ func (s State) ExternalNotice(r *Room) string {
 	}
 	users := strings.Fields(r.Audience.External)
 	if len(users) == 0 { // A new conversation has no audience yet.
-		for _, user := range r.Readers.With(r.Returning...).With(r.Users...).With(s.Recipients(r.Name)...) {
+		for _, user := range r.Readers.With(r.Users...).With(s.Recipients(r.Name)...) {
 			if s.Profiles.Get(user).External {
 				users = append(users, user)
 			}

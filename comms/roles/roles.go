@@ -42,13 +42,6 @@ func (s Settings) Users(roles ...string) (users []string) {
 	return users
 }
 
-// Returning returns the sorted members of a private room whose ban will end by itself.
-func (s Settings) Returning() []string {
-	return slices.DeleteFunc(s.Users(comms.RoleBanned), func(user string) bool {
-		return s[comms.FactUntil+user] == "" || s[comms.FactStatus+user] == ""
-	})
-}
-
 // CheckExternalRoom rejects a public room for an external account, with the same *comms.Error whether or not it exists.
 func CheckExternalRoom(room string) error {
 	if comms.IsPrivate(room) {

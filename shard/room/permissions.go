@@ -182,7 +182,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	case isEnd && !f.canExpire(ends):
 		return &comms.Error{Code: comms.CodeBadField, Message: "only bans and mutes can expire, and " + ends + " is neither banned nor muted"}
 	case isRole && fact.Value == comms.RoleMuted && comms.IsPrivate(room):
-		return &comms.Error{Code: comms.CodeBadField, Message: "users cannot be muted in a private room; to remove a user from the room, ban the user"}
+		return &comms.Error{Code: comms.CodeBadField, Message: "users cannot be muted in a private room; remove the user instead"}
 	case RequiresAccount(room, fact) && !targetRegistered && comms.IsPrivate(room):
 		return NotRegistered(user)
 	case RequiresAccount(room, fact) && !targetRegistered:

@@ -65,6 +65,15 @@ func (f *Facts) statusOf(user string) (s userStatus) {
 			s.muteLast = true
 		}
 	}
+	return f.withoutBannedMembership(s)
+}
+
+// withoutBannedMembership removes the role of a user who is banned from a private room, even if a record has kept that
+// role. Otherwise the end of the ban would reveal everything that was posted meanwhile.
+func (f *Facts) withoutBannedMembership(s userStatus) userStatus {
+	if s.ban.on && comms.IsPrivate(f.Room) {
+		s.role, s.delegated = "", false
+	}
 	return s
 }
 
@@ -149,11 +158,11 @@ func (f *Facts) statusAfter(person *Person, user, value string) userStatus {
 	default:
 		keepsFull := s.role == comms.RoleOwner && !s.delegated
 		s.role, s.delegated = value, value == comms.RoleOwner && !keepsFull && !f.hasFullOwnership(person)
-		if comms.IsPrivate(f.Room) { // Members of a private room are removed by a ban, which a new invitation lifts.
+		if comms.IsPrivate(f.Room) { // A new invitation lifts a ban.
 			s.ban = sanction{}
 		}
 	}
-	return s
+	return f.withoutBannedMembership(s)
 }
 
 // dropsOwnRole reports whether setting a user's comms.FactRole to a value gives up the person's own role.
@@ -182,7 +191,7 @@ func (f *Facts) IsAudited(person *Person, hasOperatorRole bool, key string) bool
 	return isOwner && (key == comms.FactClosed || f.statusOf(person.User).delegated)
 }
 
-// grantsMembership reports whether a record lets a user into a private room, for the first time or after a ban.
+// grantsMembership reports whether a record lets a user into a private room.
 func (f *Facts) grantsMembership(r *roomlog.Record) bool {
 	if !comms.IsPrivate(f.Room) {
 		return false
@@ -204,8 +213,12 @@ func (f *Facts) roleRecordContent(person *Person, user, value string, now time.T
 		return ""
 	}
 	words := describeStatus(person.User == user, before, after, value)
-	if comms.IsPrivate(f.Room) && person.dropsOwnRole(user, value) {
+	switch {
+	case !comms.IsPrivate(f.Room) || value != "":
+	case person.dropsOwnRole(user, value):
 		words = "left the room, and is no longer a member"
+	case before.role != "":
+		words = "removed {} from the room"
 	}
 	change := f.withoutExpired(after, now).toRoleChange(user)
 	if isExternal {

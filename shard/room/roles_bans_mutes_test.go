@@ -77,19 +77,26 @@ func TestHistoryNamesTheRemainingSanction(t *testing.T) {
 	})
 }
 
-// TestBanInPrivateRoom checks the three ways back in: expiry, unban and a new invitation.
+// TestBanInPrivateRoom checks that only a new invitation leads back in, also if the stored ban has kept the role.
 func TestBanInPrivateRoom(t *testing.T) {
 	bob := &Person{User: "bob", Key: "B"}
-	for steps, wantIn := range map[string]bool{"": false, "o=bob:": false, "minute": true, "o=bob:unban": true, "o=bob:member": true} {
-		s := newScenario(t, Limits{})
-		s.room = Open("board~k3f9q2x7", InitialState{}, Limits{})
-		s.play("o=bob:member o=bob:banned o=until.bob:30s store")
-		if err := s.room.Facts().WithoutExpiredSanctions(s.now.Add(time.Minute)).Allowed(bob, ActHistory); err != nil {
-			t.Errorf("before the expiry is stored: %v", err)
-		}
-		s.play(steps + " store")
-		if err := s.room.Facts().Allowed(bob, ActJoin); (err == nil) != wantIn {
-			t.Errorf("after %q: got %v, want access: %t", steps, err, wantIn)
+	for steps, wantIn := range map[string]bool{"": false, "o=bob:": false, "minute": false, "o=bob:unban": false, "o=bob:member": true} {
+		for _, storedStatus := range []string{"", "banned member", "banned owner delegated"} {
+			s := newScenario(t, Limits{})
+			s.room = Open("board~k3f9q2x7", InitialState{}, Limits{})
+			s.play("o=bob:member o=bob:banned o=until.bob:30s store")
+			if status := s.room.Facts().Set["status.bob"]; status != "" {
+				t.Errorf("the ban has kept the status %q", status)
+			}
+			facts := roomlog.WithFact(maps.Clone(s.room.Facts().Set), comms.Fact{Key: "status.bob", Value: storedStatus})
+			s.room = Open("board~k3f9q2x7", InitialState{Info: roomlog.RoomInfo{Facts: facts}}, Limits{})
+			if s.room.Facts().WithoutExpiredSanctions(s.now.Add(time.Minute)).Allowed(bob, ActHistory) == nil {
+				t.Errorf("%q: bob reads before the expiry is stored", storedStatus)
+			}
+			s.play(steps + " store")
+			if err := s.room.Facts().Allowed(bob, ActJoin); (err == nil) != wantIn {
+				t.Errorf("%q, after %q: got %v, want access: %t", storedStatus, steps, err, wantIn)
+			}
 		}
 	}
 }

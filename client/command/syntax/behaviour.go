@@ -101,8 +101,11 @@ func (p Parsed) ChangesMessage() bool {
 
 // IsUrgent reports whether the command limits harm, and so passes the lines that wait for a message.
 func (p Parsed) IsUrgent() bool {
-	return slices.Contains([]string{"delete", "ban", "unban", "mute", "unmute", "purge"}, p.Command)
+	return slices.Contains([]string{"delete", "ban", "kick", "unban", "mute", "unmute", "purge"}, p.Command)
 }
+
+// RemovesReader reports whether the command ends a user's access to the room.
+func (p Parsed) RemovesReader() bool { return p.Command == "ban" || p.Command == "kick" }
 
 // ChecksConnection reports whether the line has a text, and requires a connection although its row does not.
 func (p Parsed) ChecksConnection() bool {

@@ -80,8 +80,8 @@ func ircHint(word string) string {
 	switch word {
 	case "nick":
 		return "use /connect to change your username"
-	case "kick", "kickban", "remove":
-		return "/ban NAME removes a user from this room, and /unban NAME lifts the ban"
+	case "kickban", "remove":
+		return "/kick NAME removes a member from a private room, and /ban NAME keeps a user out of a public room"
 	case "wii":
 		return "/whois NAME shows whether a user is online"
 	case "away", "back":

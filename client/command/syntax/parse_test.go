@@ -24,7 +24,7 @@ func TestCommandsAreUniqueAndDocumented(t *testing.T) {
 
 // Every command that a suggestion names must exist.
 func TestIRCCommandsSuggestAlternatives(t *testing.T) {
-	for word, want := range map[string]string{"nick": "/connect", "kick": "/ban", "wii": "/whois", "mode": "/owner", "voice": "/member", "notice": "/dm", "away": "/status", "fly": "/help"} {
+	for word, want := range map[string]string{"nick": "/connect", "kickban": "/ban", "wii": "/whois", "mode": "/owner", "voice": "/member", "notice": "/dm", "away": "/status", "fly": "/help"} {
 		_, err := Parse("/" + word + " bob")
 		if err == nil || !strings.Contains(err.Error(), "unknown command /"+word) || !strings.Contains(err.Error(), want) {
 			t.Errorf("/%s: %v, want %s", word, err, want)

@@ -15,7 +15,7 @@ import (
 //
 //   - A message waits for messages, for edits up to BriefWait, and in the browser for uploads.
 //   - An edit, a deletion, a reaction or a vote waits for its own message.
-//   - Anything with text waits for a ban from a private room, so that the banned user cannot read the text.
+//   - Anything with text waits for a removal from a private room, so that the removed user cannot read the text.
 //   - Moderation and settings wait for messages up to BriefWait, so that a warning precedes a ban.
 //   - Archiving and leaving wait for everything.
 

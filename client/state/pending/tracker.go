@@ -91,15 +91,15 @@ func (t *Tracker) End(d *Destination) {
 // NotSent returns the lines that wait for the user's decision, oldest first.
 func (t Tracker) NotSent() []NotSent { return t.notSent }
 
-// HasUnsentRemoval reports whether NotSent has a ban from a private room.
+// HasUnsentRemoval reports whether NotSent has a removal from a private room.
 func (t Tracker) HasUnsentRemoval(room string) bool {
 	return comms.IsPrivate(room) && slices.ContainsFunc(t.notSent, func(one NotSent) bool {
 		line, _ := syntax.Parse(one.Line)
-		return one.Room == room && line.Command == "ban"
+		return one.Room == room && line.RemovesReader()
 	})
 }
 
-// Withholds reports whether an entry's text must not be sent unasked, because a ban from its room is not sent either.
+// Withholds reports whether an entry's text must not be sent unasked, because a removal from its room is not sent either.
 func (t Tracker) Withholds(one NotSent) bool {
 	return Intent{Typed: one.Line}.HasText() && t.HasUnsentRemoval(one.Room)
 }

@@ -49,11 +49,9 @@ func TestExternalUserInTerminal(t *testing.T) {
 	ada.line("/admin demote pat yes")
 	pat.seeText("not sent to #general: a draft")
 
-	ada.line("/ban pat")
+	ada.line("/kick pat")
 	pat.seeText("You are not in any room")
 	ada.see("no notice", func(screen string) bool { return !strings.Contains(screen, "External users read this room") })
-	ada.line("/ban pat 1h")
-	ada.seeText("External users read this room: pat") // He will read what is written meanwhile.
 	ada.line("/join general")
 	ada.seeText("#general  Everything")
 	ada.typeText("@pat ")

@@ -20,19 +20,19 @@ import (
 
 // privateRights continues the tables of package rightstest for a private room. Each user was a member.
 const privateRights = `
-                    member  banned  left
-push                yes     no      no
-history             yes     no      no
-search              yes     no      no
-files               yes     no      no
-pins                yes     no      no
-threads             yes     no      no
-her-webhook         yes     no      no
-her-read-token      yes     no      no
-her-bot             yes     no      no
-her-bots-webhook    yes     no      no
-scheduled-message   yes     no      no
-added-again         yes     yes     yes
+                    member  banned  left    removed  unbanned  ban-ended
+push                yes     no      no      no       no        no
+history             yes     no      no      no       no        no
+search              yes     no      no      no       no        no
+files               yes     no      no      no       no        no
+pins                yes     no      no      no       no        no
+threads             yes     no      no      no       no        no
+her-webhook         yes     no      no      no       no        no
+her-read-token      yes     no      no      no       no        no
+her-bot             yes     no      no      no       no        no
+her-bots-webhook    yes     no      no      no       no        no
+scheduled-message   yes     no      no      no       no        no
+added-again         yes     yes     yes     yes      yes       yes
 `
 
 const boardRoom = "board~k3f9q2x7"
@@ -108,9 +108,19 @@ func TestRightsOfAMemberWhoHasLeft(t *testing.T) {
 	for _, name := range names {
 		members[name] = c.addBoardMember(olga, users[name], target.URL+"/"+name+" text")
 	}
-	c.must(olga.SetFact(ctx, boardRoom, comms.Fact{Key: comms.FactRole + "banned", Value: comms.RoleBanned}))
+	for _, fact := range []comms.Fact{
+		{Key: "role.banned", Value: comms.RoleBanned}, {Key: "role.removed"},
+		{Key: "role.unbanned", Value: comms.RoleBanned}, {Key: "role.unbanned", Value: comms.LiftBan},
+		{Key: "role.ban-ended", Value: comms.RoleBanned}, {Key: "until.ban-ended", Value: "+1"},
+	} {
+		c.must(olga.SetFact(ctx, boardRoom, fact))
+	}
+	await(t, "the end of the timed ban", func() bool {
+		facts, err := olga.Facts(ctx, boardRoom)
+		return err == nil && !roles.In(facts).Has("ban-ended", comms.RoleBanned)
+	})
 	c.must(users["left"].SetFact(ctx, boardRoom, comms.Fact{Key: comms.FactRole + "left"}))
-	postAll(t, olga, boardRoom, "@member @banned @left the salaries")
+	postAll(t, olga, boardRoom, "@"+strings.Join(names, " @")+" the salaries")
 	for _, name := range names {
 		postAll(t, olga, comms.Conversation("olga", name), "a later message")
 	}

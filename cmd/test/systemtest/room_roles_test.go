@@ -69,7 +69,7 @@ func TestLongRolesSurviveFailoverAndRestore(t *testing.T) {
 	run(0, `"members":[],"muted":[],"banned":[],"guests":true,"speak":"everyone","delegated"`, "room --json general")
 }
 
-// TestTimedBanInPrivateRoomEnds checks that the member can read again, and that her client is invited back.
+// TestTimedBanInPrivateRoomEnds checks that the former member stays out until an owner invites her again.
 func TestTimedBanInPrivateRoomEnds(t *testing.T) {
 	c := useSharedCluster(t)
 	t.Parallel()
@@ -97,7 +97,13 @@ func TestTimedBanInPrivateRoomEnds(t *testing.T) {
 	set(member, personal, comms.FactInvited+room, "")
 	set(owner, room, "role.tb-member", comms.RoleBanned)
 	set(owner, room, "until.tb-member", "+1")
-	awaitInvitation(comms.NoticeUser)
+	await(t, "the end of the ban", func() bool {
+		facts, err := owner.Facts(ctx, room)
+		return err == nil && !slices.ContainsFunc(facts, func(f comms.Fact) bool { return f.Key == "role.tb-member" })
+	})
+	expectRefusal(t, "after the ban", readRoomAs(t, member, room), comms.CodeNoRoom)
+	set(owner, room, "role.tb-member", comms.RoleMember)
+	awaitInvitation("tb-owner")
 	if err := member.Join(ctx, room, nil); err != nil {
 		t.Error(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms/roles"
 )
 
-// Audience combines a room's settings with the accounts that they name. A user whose ban or block has a time limit
+// Audience combines a room's settings with the accounts that they name. A user whose block has a time limit
 // counts as a reader, because that user will read what is written meanwhile.
 func (d *Directory) Audience(room string, settings roles.Settings, now time.Time) (a comms.Audience) {
 	if !comms.IsPrivate(room) || comms.IsPersonal(room) {
@@ -29,7 +29,7 @@ func (d *Directory) Audience(room string, settings roles.Settings, now time.Time
 		return a
 	}
 	var outsiders []string
-	for _, user := range slices.Concat(comms.RoomPeople(room), owners, settings.Users(comms.RoleMember), settings.Returning()) {
+	for _, user := range slices.Concat(comms.RoomPeople(room), owners, settings.Users(comms.RoleMember)) {
 		if e := d.byFoldedName[Fold(user)]; e.External && !e.Blocked {
 			outsiders = append(outsiders, user)
 		}
