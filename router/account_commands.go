@@ -76,7 +76,7 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 		return *comms.AsError(err)
 	}
 	if quota, counts := accounts.QuotaOf(command); counts {
-		if err := c.router.limiter.TakeQuota(quota, c.userAddr); err != nil {
+		if err := c.router.limiter.TakeQuota(quota, c.router.opts.Names.Payer(user, c.userAddr)); err != nil {
 			return *comms.AsError(err)
 		}
 	}

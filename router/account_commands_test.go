@@ -26,7 +26,7 @@ func TestDeviceCodesAndPushEndpointsAreRateLimited(t *testing.T) {
 		defer stop()
 		c := &conn{router: r, ctx: r.ctx, userAddr: &net.TCPAddr{IP: net.IPv4(203, 0, 113, 7)}, user: "ada", key: "K"}
 		for do, made := range map[string]limits.Quota{comms.AddCode: limits.DeviceCodeQuota, comms.SetPhone: limits.PushQuota} {
-			for r.limiter.TakeQuota(made, c.userAddr) == nil {
+			for r.limiter.TakeQuota(made, limits.Payer{From: c.userAddr}) == nil {
 			}
 			if e, _ := c.changeAccount(comms.ChangeName{User: "ada", Do: do}).(comms.Error); e.Code != comms.CodeTooMany {
 				t.Errorf("%s: got %+v", do, e)

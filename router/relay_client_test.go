@@ -306,7 +306,7 @@ func TestRelayedClientsAreSpreadAcrossRouters(t *testing.T) {
 
 // drainRoomQuota uses up the room quota of remoteConn's address and returns how much was left.
 func drainRoomQuota(r *Router) (n int) {
-	for r.limiter.TakeQuota(limits.RoomQuota, remoteConn{}.RemoteAddr()) == nil {
+	for r.limiter.TakeQuota(limits.RoomQuota, limits.Payer{From: remoteConn{}.RemoteAddr()}) == nil {
 		n++
 	}
 	return n

@@ -3,7 +3,6 @@ package shard
 import (
 	"context"
 	"errors"
-	"net"
 	"strings"
 	"time"
 
@@ -114,18 +113,17 @@ func (p *partition) createRoom(ctx context.Context, records []roomlog.Record) (e
 	return epoch, err
 }
 
-// createWithQuota calls createRoom and charges the room to the quota of the session's address. Its errors can be sent
-// to the client.
+// createWithQuota calls createRoom and charges the room to the session's quota. Its errors can be sent to the client.
 func (s *session) createWithQuota(p *partition, records []roomlog.Record) (epoch uint64, err error) {
-	var from net.Addr // nil for a router, which enforces the quota for its clients
+	var payer limits.Payer // zero for a router, which enforces the quota for its clients
 	if s.role == comms.AsClient {
-		from = s.remoteAddr
+		payer = s.server.opts.Accounts.Payer(s.actor.User, s.remoteAddr)
 	}
-	if err := s.server.connLimiter.TakeQuota(limits.RoomQuota, from); err != nil {
+	if err := s.server.connLimiter.TakeQuota(limits.RoomQuota, payer); err != nil {
 		return 0, err
 	}
 	if epoch, err = p.createRoom(s.ctx, records); err != nil {
-		s.server.connLimiter.RefundQuota(limits.RoomQuota, from)
+		s.server.connLimiter.RefundQuota(limits.RoomQuota, payer)
 		return 0, storageError(err, records[0].Room)
 	}
 	return epoch, nil

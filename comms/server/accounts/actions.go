@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"net"
 	"time"
 
 	"positivity-exchange/comms"
@@ -29,7 +30,7 @@ const (
 // action describes one value of comms.ChangeName.Do.
 type action struct {
 	callers callers
-	quota   *limits.Quota                 // what a router charges to the caller's address; nil for nothing
+	quota   *limits.Quota                 // what a router charges to the caller; nil for nothing
 	audit   func(comms.ChangeName) string // text for the audit log; nil for the action and the name, as in "block eve"
 
 	// An action has one of these two handlers, unless the shard builds its record. Both run with Directory.mu held, and
@@ -50,7 +51,7 @@ func onEntry(handle func(*Entry, comms.ChangeName, time.Time) error) accountHand
 // actionTable returns all account actions. A new action needs a constant and a case of checkAccountAction in package
 // comms, a handler, and a row here. cmd/internal/app/testdata/account_actions.txt shows the result for each caller.
 func actionTable() map[string]action {
-	codes, pushes := new(limits.DeviceCodeQuota), new(limits.PushQuota)
+	pushes := new(limits.PushQuota)
 	devices := onEntry((*Entry).changeDevices)
 	webhook := (*Directory).addWebhook
 	profile := (*Directory).changeProfile
@@ -70,10 +71,10 @@ func actionTable() map[string]action {
 		comms.SignOutKey:  {callers: gateway, account: onEntry((*Entry).signOut)},
 		comms.ReplaceKey:  {callers: gateway, account: onEntry((*Entry).replaceKey)},
 		comms.RemoveKey:   {callers: owner | external | webhookOperator | botOwner | botOperator, account: devices},
-		comms.AddCode:     {callers: owner | external, quota: codes, account: devices},
+		comms.AddCode:     {callers: owner | external, quota: new(limits.DeviceCodeQuota), account: devices},
 		comms.FirstCode:   {callers: nobody, audit: describeFirstCode, account: (*Directory).setFirstCode},
 		comms.RecoverCode: {callers: recoveryOperator, account: (*Directory).recoverAccount},
-		comms.AddPasskey:  {callers: owner | external, quota: codes, account: onEntry((*Entry).addPasskey)},
+		comms.AddPasskey:  {callers: owner | external, quota: new(limits.PasskeyQuota), account: onEntry((*Entry).addPasskey)},
 		comms.UsePasskey:  {callers: gateway, account: onEntry((*Entry).usePasskey)},
 		comms.AddHook:     {callers: owner | webhookOperator | botOwner, audit: describeWebhook, account: webhook},
 		comms.AddReader:   {callers: owner | webhookOperator, audit: describeWebhook, account: webhook},
@@ -170,6 +171,15 @@ func QuotaOf(c comms.ChangeName) (quota limits.Quota, counts bool) {
 		return 0, false
 	}
 	return *charged, true
+}
+
+// Payer returns whom the quotas of a logged-in user are charged to. On a public server, that is the address, because
+// anyone can register more accounts. On a private server it is the account, because a whole office may share an address.
+func (d *Directory) Payer(user string, from net.Addr) limits.Payer {
+	if d.Private() {
+		return limits.Payer{From: from, Account: user}
+	}
+	return limits.Payer{From: from}
 }
 
 // ErrNotOwner rejects a request that only the account's owner may send.

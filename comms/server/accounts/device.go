@@ -15,6 +15,9 @@ import (
 // maxDevices is the maximum number of devices per account.
 const maxDevices = 16
 
+// tooManyDevices is the format of the error for a further device. Removing a device ends the pending device code.
+const tooManyDevices = "the account %s has reached the limit of %d devices; remove one first, and get a new device code"
+
 // Device is a computer or program that can log in to an account.
 type Device struct {
 	Key   string // public key, encoded as in comms.Hello
@@ -69,7 +72,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case adds && c.Code != "" && (c.Code != e.codeHash || now.After(e.codeExpires)):
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used or expired; generate a new one with /device on a logged-in device, or ask an operator for a new code"}
 	case adds && len(e.Devices) >= maxDevices:
-		return &comms.Error{Code: comms.CodeTooMany, Message: "the name " + c.User + " has reached the limit of 16 devices; remove one first"}
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf(tooManyDevices, c.User, maxDevices)}
 	case adds:
 		e.addDevice(c.Key, c.Device, now)
 		if c.Code != "" {

@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/health"
+	"positivity-exchange/comms/server/ratelimit"
 )
 
 const (
@@ -55,7 +56,10 @@ func NewConnLimiter(storageDescriptors int) *ConnLimiter {
 func newLimiter(limit, storageDescriptors int) *ConnLimiter {
 	return &ConnLimiter{
 		descriptors: limit, limits: connLimitsFor(limit, storageDescriptors),
-		addresses: addressLimiter{exempt: Loopback(), faults: &health.Registry{}, logger: slog.New(slog.DiscardHandler), byAddr: map[netip.Addr]*addressUsage{}},
+		addresses: addressLimiter{
+			exempt: Loopback(), faults: &health.Registry{}, logger: slog.New(slog.DiscardHandler),
+			byAddr: map[netip.Addr]*addressUsage{}, quotas: map[quotaKey]*ratelimit.Bucket{},
+		},
 	}
 }
 
@@ -113,22 +117,6 @@ func reject(nc net.Conn, why comms.Error, secure bool) {
 		nc.Write(comms.AppendEvent(comms.AppendEvent(nil, why), comms.Goodbye{Reason: why.Code})) //nolint:errcheck // best effort
 	}
 	nc.Close()
-}
-
-// TakeQuota charges the creation of a resource to an address. It returns a *comms.Error if the quota is exhausted.
-// Call RefundQuota if the resource is not created after all.
-func (p *ConnLimiter) TakeQuota(what Quota, from net.Addr) error {
-	if addr := p.CountedAddr(from); addr.IsValid() {
-		return p.addresses.takeQuota(addr, what, time.Now())
-	}
-	return nil
-}
-
-// RefundQuota refunds the quota charged by TakeQuota.
-func (p *ConnLimiter) RefundQuota(what Quota, from net.Addr) {
-	if addr := p.CountedAddr(from); addr.IsValid() {
-		p.addresses.refundQuota(addr, what)
-	}
 }
 
 // Add counts an outgoing connection that the process opens on behalf of a client.

@@ -3,6 +3,7 @@ package limits
 import (
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -22,13 +23,9 @@ const (
 	maxPendingPerAddress = 500  // connections that have not logged in; the oldest is closed to admit a new one
 )
 
-var (
-	// connectRate limits new connections per address. The burst is large, because after a restart all clients
-	// reconnect at once, each to every shard that has one of its rooms.
-	connectRate = ratelimit.PerSecond(100, maxConnections)
-	// quotaRate limits how fast one address can create each kind of resource; see Quota.
-	quotaRate = ratelimit.Limit{Burst: 100, Every: time.Hour / 100}
-)
+// connectRate limits new connections per address. The burst is large, because after a restart all clients reconnect at
+// once, each to every shard that has one of its rooms.
+var connectRate = ratelimit.PerSecond(100, maxConnections)
 
 const (
 	// pruneInterval is how often unused addresses are removed.
@@ -42,7 +39,7 @@ func Loopback() []netip.Prefix {
 	return []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 }
 
-// addressLimiter enforces the per-address limits.
+// addressLimiter enforces the per-address limits and the quotas.
 type addressLimiter struct {
 	exempt []netip.Prefix   // networks without limits, because many users connect from them, as through a proxy
 	faults *health.Registry // receives a fault when an address is rejected
@@ -50,6 +47,7 @@ type addressLimiter struct {
 
 	mu         contain.Mutex
 	byAddr     map[netip.Addr]*addressUsage
+	quotas     map[quotaKey]*ratelimit.Bucket
 	nextPrune  time.Time   // when unused addresses are next removed
 	lastReport time.Time   // when a rejection was last reported
 	clearFault *time.Timer // clears the fault; nil before the first report
@@ -57,24 +55,8 @@ type addressLimiter struct {
 
 // addressUsage tracks one address. It is guarded by addressLimiter.mu.
 type addressUsage struct {
-	open      int                          // open connections
-	connected ratelimit.Bucket             // rate-limit bucket for new connections
-	quotas    [quotaKinds]ratelimit.Bucket // one rate-limit bucket for each kind of Quota
-}
-
-// Quota is a kind of persistent resource whose creation is rate-limited per address.
-type Quota int
-
-const (
-	RoomQuota       Quota = iota // a new room
-	AccountQuota                 // a new account
-	DeviceCodeQuota              // a device code, which adds a record to the accounts room
-	PushQuota                    // a push notification target, to which px posts a greeting
-	quotaKinds                   // number of kinds
-)
-
-func (m Quota) String() string {
-	return [quotaKinds]string{"new rooms", "new names", "new device codes", "new phones"}[m]
+	open      int              // open connections
+	connected ratelimit.Bucket // rate-limit bucket for new connections
 }
 
 // Address converts an IP address to a net.Addr with port 0.
@@ -103,9 +85,7 @@ func (p *ConnLimiter) CountedAddr(remote net.Addr) netip.Addr {
 
 // usage returns the entry for an address, creating it if necessary. The caller holds mu.
 func (a *addressLimiter) usage(addr netip.Addr, now time.Time) *addressUsage {
-	if now.After(a.nextPrune) {
-		a.prune(now)
-	}
+	a.pruneIfDue(now)
 	from := a.byAddr[addr]
 	if from == nil {
 		from = &addressUsage{}
@@ -131,30 +111,6 @@ func (a *addressLimiter) admitConnection(addr netip.Addr, now time.Time) *comms.
 	return nil
 }
 
-// takeQuota charges one resource to an address, or returns an error if its quota is exhausted.
-func (a *addressLimiter) takeQuota(addr netip.Addr, what Quota, now time.Time) error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	made := &a.usage(addr, now).quotas[what]
-	if made.Take(&quotaRate, clocks.Monotonic(now)) {
-		return nil
-	}
-	a.reportRejection(addr, what.String())
-	return &comms.Error{
-		Code: comms.CodeTooMany, Message: fmt.Sprintf("your address has reached the limit of %d %s per hour; try again in a minute", quotaRate.Burst, what),
-		Retry: made.Wait(&quotaRate, clocks.Monotonic(now)).Milliseconds() + 1,
-	}
-}
-
-// refundQuota reverses takeQuota.
-func (a *addressLimiter) refundQuota(addr netip.Addr, what Quota) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if from := a.byAddr[addr]; from != nil {
-		from.quotas[what].Return(&quotaRate)
-	}
-}
-
 // disconnect records that a connection has closed.
 func (a *addressLimiter) disconnect(addr netip.Addr) {
 	a.mu.Lock()
@@ -170,16 +126,16 @@ func (a *addressLimiter) refundConnection(addr netip.Addr) {
 	a.byAddr[addr].connected.Return(&connectRate)
 }
 
-// prune removes addresses that have no connections and whose rate limits have fully recovered.
-func (a *addressLimiter) prune(now time.Time) {
+// pruneIfDue removes the addresses without connections, and the quotas, whose rate limits have fully recovered. The
+// caller holds mu.
+func (a *addressLimiter) pruneIfDue(now time.Time) {
+	if !now.After(a.nextPrune) {
+		return
+	}
 	a.nextPrune = now.Add(pruneInterval)
 	at := clocks.Monotonic(now)
-	for addr, from := range a.byAddr {
-		busy := slices.ContainsFunc(from.quotas[:], func(b ratelimit.Bucket) bool { return !b.Idle(at) })
-		if from.open == 0 && from.connected.Idle(at) && !busy {
-			delete(a.byAddr, addr)
-		}
-	}
+	maps.DeleteFunc(a.byAddr, func(_ netip.Addr, from *addressUsage) bool { return from.open == 0 && from.connected.Idle(at) })
+	maps.DeleteFunc(a.quotas, func(_ quotaKey, made *ratelimit.Bucket) bool { return made.Idle(at) })
 }
 
 // reportRejection logs that an address exceeded a limit, and reports a fault in the node's status. Many legitimate

@@ -98,7 +98,7 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newLimiter(100, 0)
-		eve := remoteAddr("203.0.113.7")
+		eve := Payer{From: remoteAddr("203.0.113.7")}
 		for i := range quotaRate.Burst + 10 {
 			if err := p.TakeQuota(AccountQuota, eve); err != nil {
 				t.Fatalf("name %d: %s", i, err)
@@ -114,12 +114,35 @@ func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 		if err := p.TakeQuota(RoomQuota, eve); err != nil {
 			t.Errorf("a room: %s", err)
 		}
-		if err := p.TakeQuota(AccountQuota, remoteAddr("127.0.0.1")); err != nil {
+		if err := p.TakeQuota(AccountQuota, Payer{From: remoteAddr("127.0.0.1")}); err != nil {
 			t.Errorf("from this machine: %s", err)
 		}
 		time.Sleep(time.Duration(comms.AsError(err).Retry) * time.Millisecond)
 		if err := p.TakeQuota(AccountQuota, eve); err != nil {
 			t.Errorf("after the time that the refusal names: %s", err)
+		}
+	})
+}
+
+func TestAccountsHaveTheirOwnQuotas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, office, home := newLimiter(100, 0), remoteAddr("203.0.113.7"), remoteAddr("203.0.113.8")
+		for what := range quotaKinds {
+			for i := range quotaRate.Burst {
+				if err := p.TakeQuota(what, Payer{office, "ada"}); err != nil {
+					t.Fatalf("%s, number %d: %s", what, i, err)
+				}
+			}
+			want := "your account has reached the limit of 100 " + what.String()
+			if err := p.TakeQuota(what, Payer{home, "ada"}); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("at another address: got %v, want %q", err, want)
+			}
+			if err := p.TakeQuota(what, Payer{office, "bob"}); err != nil {
+				t.Errorf("a colleague: %s", err)
+			}
+		}
+		if faults := p.addresses.faults.Faults(); faults != nil {
+			t.Errorf("got %v, want no advice to exempt an address", faults)
 		}
 	})
 }

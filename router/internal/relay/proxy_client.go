@@ -119,7 +119,7 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 			}
 			made, err := v.relay.session.Create(ctx, v.person(), command)
 			if err != nil {
-				v.relay.opts.Limiter.RefundQuota(limits.RoomQuota, v.conn.UserAddr())
+				v.relay.opts.Limiter.RefundQuota(limits.RoomQuota, v.payer())
 			}
 			return made, err
 		})

@@ -20,7 +20,7 @@ type proxyRoom struct {
 	timedOut   bool                  // the client was told to retry; its next join_room resumes the pending join
 	granted    *comms.UserJoinedRoom // the shard's response, if it arrived after the timeout
 	answered   bool                  // the client's join_room has been accepted or rejected
-	charged    bool                  // the room was new, and was charged to the quota of the client's address
+	charged    bool                  // the room was new, and was charged to the client's quota
 	leaveReply []byte                // reply to leave_room; nil until the client leaves
 
 	entered bool // the client was added to the Room; used only by Relay.Run
@@ -29,10 +29,12 @@ type proxyRoom struct {
 // lateJoinGrace is how long a timed-out join is kept for the client's retry.
 const lateJoinGrace = 10 * time.Second
 
-// chargeNewRoom charges a new room to the quota of the client's address, or returns a rejection if the quota is used
-// up.
+// payer returns whom the client's new rooms are charged to.
+func (v *Proxy) payer() limits.Payer { return v.relay.opts.Names.Payer(v.user, v.conn.UserAddr()) }
+
+// chargeNewRoom charges a new room to the client's quota, or returns a rejection if the quota is used up.
 func (v *Proxy) chargeNewRoom() error {
-	if err := v.relay.opts.Limiter.TakeQuota(limits.RoomQuota, v.conn.UserAddr()); err != nil {
+	if err := v.relay.opts.Limiter.TakeQuota(limits.RoomQuota, v.payer()); err != nil {
 		refused := comms.AsError(err)
 		retry := time.Duration(refused.Retry) * time.Millisecond
 		return &client.RefusedError{Code: refused.Code, Message: refused.Message, Reason: refused.Reason, Retry: retry}
@@ -130,7 +132,7 @@ func (s *proxyRoom) Left(a *Room, err error) {
 	var refused *client.RefusedError
 	isRefused := errors.As(err, &refused)
 	if s.charged && !answered && isRefused { // the shard has not created the room
-		v.relay.opts.Limiter.RefundQuota(limits.RoomQuota, v.conn.UserAddr())
+		v.relay.opts.Limiter.RefundQuota(limits.RoomQuota, v.payer())
 	}
 	s.completeJoin()
 	if in {
