@@ -131,11 +131,11 @@ func listIdentities(c *cli.Context) error {
 }
 
 func printIdentities(names *accounts.Directory, rows []identityJSON) error {
-	switch age := cmdline.ShortDuration(names.Expiry().MaxAge); {
+	switch age := names.Expiry().MaxAge; {
 	case names.Requirement().IsOn():
-		fmt.Fprintln(os.Stderr, "px: single sign-on is required every", age)
+		fmt.Fprintln(os.Stderr, "px: single sign-on is required every", cmdline.ShortDuration(age))
 	case names.Expiry().IsOn():
-		fmt.Fprintln(os.Stderr, "px: single sign-on is not required; linked accounts expire", age, "after their last sign-in")
+		fmt.Fprintln(os.Stderr, "px: single sign-on is not required; linked accounts expire", comms.InWords(age), "after their last sign-in")
 	default:
 		fmt.Fprintln(os.Stderr, "px: single sign-on is not required")
 	}
@@ -167,7 +167,7 @@ func setSignOnAge(c *cli.Context) error {
 		return cmdline.Usagef("px sso max-age requires a time from 10s to 366d, or off")
 	default:
 		change.Value = age.String()
-		result = "on a private server, linked accounts expire " + cmdline.ShortDuration(age) + " after their last sign-in"
+		result = "on a private server, linked accounts expire " + comms.InWords(age) + " after their last sign-in"
 	}
 	names, err := readAccounts(c)
 	if err != nil {
