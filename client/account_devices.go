@@ -42,6 +42,13 @@ func (s *Session) RemainingWebhooks(ctx context.Context, name string) ([]comms.D
 	return answer.Remaining, err
 }
 
+// Webhooks returns a page of all accounts' webhooks and read tokens, without their secrets. after is "", or the Next of
+// the previous page. Only operators may call it.
+func (s *Session) Webhooks(ctx context.Context, after string) (comms.DeviceList, error) {
+	command := comms.ListDevices{User: s.User(), Webhooks: true, After: after, Tag: newTag()}
+	return ask[comms.DeviceList](ctx, s, &query{command: command, tag: command.Tag})
+}
+
 // Recoveries returns each operator's latest recovery of the user's account, oldest first.
 func (s *Session) Recoveries(ctx context.Context) ([]comms.Recovery, error) {
 	answer, err := s.listDevices(ctx, s.User())

@@ -141,6 +141,10 @@ type ListDevices struct {
 	Remaining bool `json:"remaining,omitempty"`
 	Bots      bool `json:"bots,omitempty"`   // requests DeviceList.Bots instead
 	Access    bool `json:"access,omitempty"` // requests DeviceList.Access from a router instead; only for operators
+
+	// Webhooks requests the webhooks and read tokens of all accounts from a router instead. Only operators may set it.
+	Webhooks bool   `json:"webhooks,omitempty"`
+	After    string `json:"after,omitempty"` // with Webhooks: the DeviceList.Next of the previous page
 }
 
 // Quit ends the session. The server sends Goodbye and closes the connection.

@@ -27,6 +27,7 @@ type DeviceList struct {
 
 	Remaining []Device      `json:"remaining,omitempty"` // see ListDevices.Remaining
 	Access    AccountAccess `json:"access,omitzero"`     // see ListDevices.Access
+	Next      string        `json:"next,omitempty"`      // ListDevices.After for the next page of webhooks; "" on the last
 
 	// Only a response to ListDevices.Bots has these.
 	Bots            []Bot `json:"bots,omitempty"` // the user's bots, or all bots for an operator
@@ -52,7 +53,7 @@ type Device struct {
 	Passkey     string `json:"passkey,omitempty"`      // for a passkey: its credential ID, in base64url
 
 	Creator string `json:"by,omitempty"` // for a webhook: the user who created it, or OperatorUser; "" before 0.6.0
-	Account string `json:"u,omitempty"`  // in DeviceList.Remaining: the account that the webhook acts as
+	Account string `json:"u,omitempty"`  // in a list for several accounts: the one that the webhook acts as
 }
 
 // NewDeviceCode generates a random code for adding a device to an account. The code is grouped for reading aloud, as

@@ -131,6 +131,12 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	switch {
 	case command.Access:
 		return c.listAccess(command.User)
+	case command.Webhooks && !c.isOperator():
+		return *accounts.ErrNotOperator
+	case command.Webhooks:
+		list := comms.DeviceList{}
+		list.Devices, list.Next = names.AllWebhooks(command.After)
+		return list
 	case key != "" && command.Bots:
 		list := comms.DeviceList{Devices: []comms.Device{}, BotsByOperators: names.BotsByOperators()}
 		list.Bots, list.MayCreateBots = names.Bots(user)

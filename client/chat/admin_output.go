@@ -72,6 +72,9 @@ func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string)
 	if len(r.Invitations) > maxInvitationsShown {
 		add(fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(r.Invitations)))
 	}
+	for _, d := range r.Webhooks {
+		addItem(d.Account, " ", d.Name, ": ", DescribeWebhook(st, d, date))
+	}
 	for _, row := range slices.Backward(r.Space) { // The sums and the largest rooms must not scroll away.
 		addItem(row.Label, " · ", row.Detail())
 	}

@@ -98,15 +98,17 @@ func describeBots(st state.State, list botadmin.List) (lines []string) {
 
 // DescribeCredential returns what a token or a webhook is for.
 func DescribeCredential(st state.State, d comms.Device) string {
-	switch {
-	case d.Room == "":
+	if d.Room == "" {
 		return "API token"
-	case comms.CheckRoomName(d.Room) != nil: // Operators do not get the names of private rooms.
-		return "posts to a private room"
-	case d.Reads:
-		return "reads " + st.Label(d.Room)
 	}
-	return "posts to " + st.Label(d.Room)
+	place := "a private room" // Operators do not get the names of private rooms.
+	if comms.CheckRoomName(d.Room) == nil {
+		place = st.Label(d.Room)
+	}
+	if d.Reads {
+		return "reads " + place
+	}
+	return "posts to " + place
 }
 
 // completeBot completes the first argument of /bot.

@@ -20,9 +20,8 @@ type adminDialog struct {
 	view     string            // the arguments that load the view
 	loaded   *chat.AdminResult // nil while the view is loading, or if that failed
 	done     chat.AdminResult  // the result of the last action in this view
-	operator bool
-	acting   bool // an action is running
-	requests int  // identifies the newest request
+	acting   bool              // an action is running
+	requests int               // identifies the newest request
 }
 
 // isAdminView reports whether the arguments of /admin change nothing.
@@ -36,6 +35,8 @@ func isAdminView(args string) bool {
 		return true
 	case "invitations":
 		return len(words) == 1 || words[1] == chat.ExternalFilter
+	case "webhooks":
+		return len(words) == 1 || words[1] != "revoke"
 	case "policy":
 		return len(words) == 1
 	}
@@ -65,12 +66,11 @@ func (s *session) administer(args string) {
 		if done.Changed != "" {
 			s.handler.profiles.Fetch(ctx, admin.Session, done.Changed) //nolint:errcheck // the cache also refreshes itself
 		}
-		operator, _ := chat.IsOperator(ctx, admin.Session) // After an error, fewer buttons are offered.
 		return func() {
 			if s.panel.admin != d || d.requests != request {
 				return
 			}
-			d.done, d.acting, d.operator = done, false, operator
+			d.done, d.acting = done, false
 			if err == nil {
 				loaded.Policy = cmp.Or(done.Policy, loaded.Policy) // The router may not have read the change yet.
 				if loaded.Member != nil && loaded.Member.User == done.Changed {
@@ -110,10 +110,13 @@ type adminPanel struct {
 	Next     string
 	Server   comms.ServerInfo
 
+	BlockWarning string
+
 	Member           *adminAccount
 	Members, Invited []adminAccount
 	Access           []chat.AccessList
 	Invitations      []adminEntry
+	Webhooks         []adminEntry
 	Audit            []adminEntry
 	Space            []chat.SpaceRow
 	Policies         []policyChoice
@@ -132,7 +135,7 @@ type adminAccount struct {
 	DemotionWarning string
 }
 
-// adminEntry is an invitation or an audit entry.
+// adminEntry is an invitation, a webhook or an audit entry.
 type adminEntry struct{ ID, Title, Detail string }
 
 // policyChoice is the button for a registration policy.
@@ -169,7 +172,7 @@ type reportedMessage struct {
 
 func (s *session) adminPanel() adminPanel {
 	d := s.panel.admin
-	p := adminPanel{Notice: oneLine(d.done.Notice), Server: s.st.Server, Loaded: d.loaded != nil}
+	p := adminPanel{Notice: oneLine(d.done.Notice), Server: s.st.Server, Loaded: d.loaded != nil, BlockWarning: chat.BlockWarning}
 	p.Section, p.Query, _ = strings.Cut(d.view, " ")
 	if strings.HasPrefix(p.Query, "after:") {
 		_, p.Query, _ = strings.Cut(p.Query, " ")
@@ -201,6 +204,11 @@ func (s *session) adminPanel() adminPanel {
 			title += " · external"
 		}
 		p.Invitations = append(p.Invitations, adminEntry{i.ID, oneLine(title), oneLine(detail)})
+	}
+	for _, hook := range r.Webhooks {
+		detail := chat.DescribeWebhook(s.st, hook, func(at time.Time) string { return s.date(at, "2 Jan") })
+		title := oneLine(hook.Name + " of " + hook.Account)
+		p.Webhooks = append(p.Webhooks, adminEntry{oneLine(hook.Account + " " + hook.Name), title, oneLine(detail)})
 	}
 	for _, act := range r.Audit {
 		detail := s.dateAndTime(act.Time)
@@ -248,7 +256,7 @@ func (s *session) reportedMessage(m *chat.ReportedMessage) *reportedMessage {
 	shown := &reportedMessage{
 		Args: s.panel.admin.view, Author: oneLine(m.User), Text: markup.Excerpt(m.Record, comms.MaxContent),
 		Where: s.st.Label(m.Room) + " · " + s.dateAndTime(m.Time), Deleted: m.Deleted,
-		CanBlockAuthor: s.panel.admin.operator && !m.Taken && m.User != s.st.User && !s.st.Profiles.Get(m.User).Operator,
+		CanBlockAuthor: s.st.Server.Operator && !m.Taken && m.User != s.st.User && !s.st.Profiles.Get(m.User).Operator,
 	}
 	if l, loaded := s.st.Current().MessageOf(s.panel.Seq); loaded {
 		if report, ok := chat.ParseReport(&s.st, l); ok && report.Author != m.User {

@@ -24,7 +24,6 @@ type botsDialog struct {
 	list      *botadmin.List // nil until loaded
 	own       []comms.Device // the user's own webhooks
 	done      botadmin.Result
-	operator  bool
 	acting    bool // a request is running
 }
 
@@ -55,9 +54,8 @@ func (s *session) manageBots(args string) {
 			list.Refusal = errorText(err)
 		}
 		own, _ := cluster.Devices(ctx) // Load has reported the cause of a failure.
-		operator, _ := chat.IsOperator(ctx, cluster)
 		return func() {
-			d.list, d.operator, d.acting = &list, operator, false
+			d.list, d.acting = &list, false
 			d.own = slices.DeleteFunc(own, func(d comms.Device) bool { return d.Room == "" })
 			if failure == nil {
 				d.done, d.view, d.bot = done, "bot", request.Bot
@@ -124,7 +122,7 @@ func (s *session) botsPanel() *botsPanel {
 		return nil
 	}
 	p := &botsPanel{
-		View: d.view, Name: d.bot, Done: d.done, Refusal: d.list.Refusal, Operator: d.operator,
+		View: d.view, Name: d.bot, Done: d.done, Refusal: d.list.Refusal, Operator: s.st.Server.Operator,
 		ByOperators: d.list.BotsByOperators, Own: s.credentials(d.own, "revoke-own "), Room: s.st.Label(s.st.Active),
 	}
 	for _, b := range d.list.Bots {

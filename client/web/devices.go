@@ -41,7 +41,7 @@ type device struct {
 
 func (s *session) accountPanel() accountPanel {
 	p := accountPanel{User: s.st.User, Face: s.face(s.st.User), Guest: !s.chat.Session().Own()}
-	p.Operator = s.panel.operator
+	p.Operator = s.st.Server.Operator
 	p.HasScheduled = slices.ContainsFunc(s.st.Personal.Scheduled(), s.st.WillBePosted)
 	p.SSO, p.Identity, p.CanInvite = s.handler.ssoURL(), oneLine(s.panel.identity), !s.st.Server.CannotInvite
 	if p.Identity != "" {

@@ -33,7 +33,6 @@ type panel struct {
 	ask        int // see frame.PanelAsk
 	people     peopleState
 	facts      []comms.Fact     // settings of the active room; nil until loaded
-	operator   bool             // the user has the operator role
 	devices    []comms.Device   // nil until loaded
 	code       string           // device or invitation code; empty until created
 	codeRoom   string           // the room to which code invites an external user
@@ -94,7 +93,6 @@ func (s *session) setPanel(p panelState) {
 				}
 			}, err
 		})
-		s.loadOperatorRole()
 	case "admin", "report":
 		s.panel.admin = &adminDialog{view: "members"}
 		s.administer(p.Text)
@@ -102,20 +100,10 @@ func (s *session) setPanel(p panelState) {
 		s.panel.bots = &botsDialog{}
 		s.manageBots("")
 	case "account":
-		s.loadOperatorRole()
 		s.loadDevices(nil)
 	case "link", "invitation", "invite-external":
 		s.createCode()
 	}
-}
-
-// loadOperatorRole finds out whether the dialog should offer an operator's controls.
-func (s *session) loadOperatorRole() {
-	session := s.chat.Session()
-	s.loadPanel(func(ctx context.Context) (func(), error) {
-		account, err := s.handler.opts.Accounts.Account(ctx, session.User())
-		return func() { s.panel.operator = account.Operator && session.Own() }, err
-	})
 }
 
 // loadPanel runs a request in the background, and applies its result unless another dialog is open by then.
@@ -141,6 +129,9 @@ func (s *session) loadPanel(request func(context.Context) (apply func(), err err
 func (s *session) renderPanel() (html string) {
 	if !s.offersPanel(s.panel.Name) { // The dialog was open when the account became external.
 		return s.html("panel-error", "External accounts cannot use this.")
+	}
+	if s.panel.Name == "admin" && !s.st.Server.Operator {
+		return s.html("panel-error", "Only operators can administer this server.")
 	}
 	switch name := s.panel.Name; name {
 	case "rooms", "direct":
@@ -321,8 +312,7 @@ func (s *session) setting(key string) string {
 // one. It only decides which buttons are offered.
 func (s *session) isOwner() bool {
 	hasRole := s.setting(comms.FactRole+s.st.User) == comms.RoleOwner && !s.st.Server.External
-	isOperator := s.panel.operator || (s.st.Personal.Known && s.st.Profiles.Get(s.st.User).Operator)
-	return hasRole || (isOperator && !comms.IsPrivate(s.st.Active))
+	return hasRole || (s.st.Server.Operator && !comms.IsPrivate(s.st.Active))
 }
 
 // person is a user in relation to the active room.

@@ -149,7 +149,7 @@ func (s *session) canAdd() bool {
 	if comms.IsPrivate(s.st.Active) {
 		return s.st.IsDirect(s.st.Active) || s.isOwner()
 	}
-	return s.st.Server.Private || s.panel.operator
+	return s.st.Server.Private || s.st.Server.Operator
 }
 
 // canPick reports whether another user can be chosen.
@@ -209,7 +209,7 @@ func (s *session) profilePanel() profilePanel {
 		p.Recovered = s.date(time.UnixMilli(p.Account.Recovered), "2 January")
 	}
 	hasProfile := p.Account.Name+p.Account.Picture != "" || p.Details != command.ProfileDetails{}
-	p.CanClear = s.panel.operator && !p.Me && !p.Account.Operator && hasProfile
+	p.CanClear = s.st.Server.Operator && !p.Me && !p.Account.Operator && hasProfile
 	return p
 }
 

@@ -54,6 +54,9 @@ func (s *session) followPins() {
 				return
 			}
 			s.pins.settings = s.menuSettings(facts)
+			if s.panel.facts != nil { // The open dialog follows a change of the user's role.
+				s.panel.facts = facts
+			}
 			var seqs []uint64
 			for _, pin := range found {
 				if pin.Exists() {

@@ -127,7 +127,7 @@ func (s *session) roomPanel() roomPanel {
 	_, isDelegated := state.StatusOf(s.panel.facts, s.st.User)
 	p.Manages = p.Owner && !p.Direct
 	hasInvitations := s.st.Server.Private && !s.st.Server.CannotInvite
-	p.CanInviteExternal = hasInvitations && p.Manages && s.panel.operator && comms.IsPrivate(r.Name)
+	p.CanInviteExternal = hasInvitations && p.Manages && s.st.Server.Operator && comms.IsPrivate(r.Name)
 	p.CanDelete = p.Manages && s.setting(comms.FactRole+s.st.User) == comms.RoleOwner && !isDelegated
 	if s.st.HasMembership(r.Name) {
 		p.LeaveQuestion = oneLine(s.st.LeaveQuestion(r.Name))

@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"net"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
@@ -227,6 +228,8 @@ func (d *Directory) checkOperator(a action, c comms.ChangeName, e *Entry) error 
 	case a.allows(operator) && !isOtherOperator: // A rogue operator must not be able to block the others.
 		return nil
 	case a.allows(recoveryOperator), a.allows(botOperator) && e.Owner != "":
+		return nil
+	case c.Do == comms.RemoveKey && slices.ContainsFunc(e.Webhooks, func(h Webhook) bool { return h.Device == c.Device }):
 		return nil
 	case a.allows(webhookOperator) && (e.WebhookOnly || e.isAvailable()): // An operator must not post as another user.
 		return nil

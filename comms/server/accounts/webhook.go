@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -67,6 +68,34 @@ func (d *Directory) IsWebhookAccount(name string) bool {
 	defer d.mu.RUnlock()
 	e := d.byFoldedName[Fold(name)]
 	return e.Name == name && e.WebhookOnly
+}
+
+// webhookPageSize is the number of webhooks after which AllWebhooks begins no further account.
+const webhookPageSize = 100
+
+// AllWebhooks returns a page of the webhooks of the accounts whose names sort after a name, as operators may see them.
+// next is the argument for the following page, or "" on the last one.
+func (d *Directory) AllWebhooks(after string) (page []comms.Device, next string) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	users := map[string]bool{}
+	for _, h := range d.webhooks {
+		if h.User > after {
+			users[h.User] = true
+		}
+	}
+	page = []comms.Device{}
+	for _, user := range slices.Sorted(maps.Keys(users)) {
+		if len(page) >= webhookPageSize {
+			return page, page[len(page)-1].Account
+		}
+		for _, h := range d.withoutLapsedCredentials(d.byFoldedName[Fold(user)]).Webhooks {
+			hook := h.describe(true)
+			hook.Account = user
+			page = append(page, hook)
+		}
+	}
+	return page, ""
 }
 
 // describe returns the webhook's entry in a device list. Operators must not see the names of private rooms, which
