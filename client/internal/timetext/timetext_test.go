@@ -149,7 +149,7 @@ func FuzzFuture(f *testing.F) {
 	}
 	now := time.Unix(1_800_000_000, 0).UTC()
 	f.Fuzz(func(t *testing.T, text string) {
-		Past(text, now)
+		Past(text, now) //nolint:errcheck // It only must not panic.
 		if rest, when := CutEnd(text, now); !strings.HasPrefix(text, rest) || (when != "" && !IsTime(when, now)) {
 			t.Errorf("%q is cut into %q and %q", text, rest, when)
 		}
