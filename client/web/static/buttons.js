@@ -13,7 +13,7 @@ import {isRemoval} from './entry_order.js'
 import {recallEntry, retryEntry} from './failed_entries.js'
 import {choose, closeThread, followLink, linkOf, openList, openThread, reveal, writeIn} from './navigation.js'
 import {notLoaded, showConfirmation, showNotice, showOffline} from './notices.js'
-import {discard, newEntry, post, run} from './outbox.js'
+import {discard, newEntry, post, run, runShown} from './outbox.js'
 import {changeEntry} from './own_messages.js'
 import {confirmLeaving, leavePanel} from './panel_closing.js'
 import {changePanel, closePanel, isListed, openPanel, openSearch, query, releasePanel, shareWith} from './panels.js'
@@ -249,7 +249,7 @@ document.addEventListener('change', ({target}) => {
 	const [chosen] = target.selectedOptions
 	target.selectedIndex = Math.max(0, [...target.options].findIndex(option => option.defaultSelected))
 	confirmControl(chosen, () => {
-		if (run(`${target.dataset.run} ${chosen.value}`)) chosen.selected = true
+		if (runShown(`${target.dataset.run} ${chosen.value}`)) chosen.selected = true
 	})
 })
 picture.addEventListener('change', async () => {

@@ -9,7 +9,7 @@ import {isBehind, isRemoval, lacksNumber, mayReveal, mayWait} from './entry_orde
 import {hasRows, showIntent, showQuestion, sight} from './intent.js'
 import {noteSent, noteSuccess, showNotice, showOffline} from './notices.js'
 import {isPlaceholder, newID, pageID, placeholderFor, state, targetOf} from './state.js'
-import {save} from './storage.js'
+import {load, save} from './storage.js'
 import {noticeableWait, showUnsent} from './unsent_rows.js'
 
 export const notOpened = 'Not sent: the room did not open.'
@@ -179,6 +179,16 @@ export function run(text, to = state, extra) {
 	noteSent(entry.id)
 	send({...entry, line: text})
 	return entry.id
+}
+
+/** @param {string} text is run for a control that shows the result at once. It is listed if the page closes before that is true. */
+export function runShown(text) {
+	const id = run(text)
+	if (!id) return false
+	const failure = 'Not confirmed: the page was closed, and the setting may not have changed.'
+	const entry = {...newEntry(state, text), id, line: text, command: true, failure}
+	addEventListener('pagehide', () => running.has(id) && load('name') === entry.user && rewrite(entry))
+	return true
 }
 
 /**

@@ -47,6 +47,24 @@ func TestLongWebReactionsAndVotesSurviveAReload(t *testing.T) {
 	}
 }
 
+func TestLongWebUnconfirmedSettingIsListedAfterAReload(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	d := openTwoTabs(t)
+	d.openNew(inBoard, false)
+	d.tabs[1].close()
+	p := d.tabs[0]
+	p.click("#header [data-panel=room]", "")
+	p.await(`$('select[data-run="/slow"]')`)
+	d.shard.kill()
+	p.selectOption("/slow", "10s")
+	p.reload()
+	d.startShard()
+	p.see("#outbox .failed", "Not confirmed")
+	p.click("#outbox [data-do=retry]", "")
+	p.await("!$('#outbox > *')")
+}
+
 func TestLongWebFailedTextReturnsToItsPlace(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
