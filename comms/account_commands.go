@@ -235,7 +235,7 @@ func checkAccountAction(c ChangeName) error {
 		OfferSignOn, SetSignOnAge,
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
 		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, NoteFiles, RevokeInvitation,
-		SetDoor, SetAccess, SetTeamName, FinishSetup, SetHostKey, RetireBot, AdoptBot, SetBotCreators,
+		SetDoor, SetAccess, SetTeamName, FinishSetup, ChangeSettings, SetHostKey, RetireBot, AdoptBot, SetBotCreators,
 		SetDefaultRooms, SetCallURL, StampPosts, SetException, SetAutoRebalance, MakeExternal, MakeInternal, MovePicture:
 	default:
 		err = errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))

@@ -34,6 +34,8 @@ type KeyList struct {
 	Passkeys []string `json:"passkeys,omitempty"` // each is the value with which AddPasskey has added it
 
 	Invitation Invitation `json:"invitation,omitzero"` // By, External and Room of ListKeys.Invitation
+
+	Settings string `json:"settings,omitempty"` // for OperatorUser: what px config has stored, in an internal format
 }
 
 // gatewaySignaturePrefix separates gateway signatures from tickets, so that one cannot be used as the other.

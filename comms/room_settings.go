@@ -18,7 +18,7 @@ const (
 	FactGuests = "guests" // who may post besides room owners and members; see the Speak constants
 	FactSlow   = "slow"   // slow mode: minimum seconds between a user's messages; owners and members are exempt
 	FactTopics = "topics" // "owners": only room owners may change the topic
-	FactKeeps  = "keeps"  // retention in milliseconds, "0" for unlimited; if unset, unlimited in private rooms and the cluster's default in others
+	FactKeeps  = "keeps"  // retention in milliseconds, "0" for unlimited; if unset, the cluster's default for public or for private rooms
 	FactPage   = "page"   // whether routers publish the room as a web page; see the Page constants
 	FactClosed = "closed" // "yes": the room cannot be joined, is unlisted, and its messages are deleted
 

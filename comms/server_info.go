@@ -63,6 +63,9 @@ const (
 	SetDefaultRooms = "default-rooms"
 	// SetCallURL sets ServerInfo.CallURL to Value, which may be empty. Operators may send it.
 	SetCallURL = "call-url"
+	// ChangeSettings changes the cluster settings that px config stores. It requires the cluster secret. Value is
+	// "set NAME VALUE", "reset NAME", "suspend NAME..." or "resume".
+	ChangeSettings = "config"
 	// InviteOperator replaces the setup invitation, which registers the server's first operator. Code is the
 	// HashInvitation of its code. It requires the cluster secret.
 	InviteOperator = "setup-invite"

@@ -78,6 +78,12 @@ type StatusReport struct {
 
 	FileBytes int64 `json:"file_bytes,omitempty"` // routers only: bytes that uploaded files take in storage
 	FileSpace int64 `json:"file_space,omitempty"` // routers only: the limit on FileBytes; 0 if uploads are off
+
+	// Settings is the input of px config, in an internal format. Only a shard sends it, and only to the holder of the
+	// cluster secret.
+	Settings string `json:"settings,omitempty"`
+
+	Rooms []Room `json:"initial_rooms,omitempty"` // a shard's initial rooms, if the request asked for them
 }
 
 // IsDiskLow reports whether less than a tenth of the node's data disk is free.

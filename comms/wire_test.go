@@ -31,7 +31,7 @@ func samples() (commands []Command, events []Event) {
 		SetTopic{Room: "go", Topic: "gophers", ID: "x.2", Again: true, Seen: 4},
 		Quit{}, History{Room: "go", Before: 5, Limit: 50, Tag: "t"}, History{Room: "go", From: 1, Limit: 500},
 		CreateRoom{Room: "new", Description: "fresh"}, ListRooms{Prefix: "g", After: "go", Limit: 10, Tag: "t"}, ListRooms{},
-		Locate{Room: "go"}, Locate{Room: "go", At: "h:1"}, Ping{N: 1}, Pong{N: 2}, Renew{}, Status{}, Status{&Focus{Shard: "s1", Room: "go", User: "ada", Limit: 50}}, Drain{Name: "s1"},
+		Locate{Room: "go"}, Locate{Room: "go", At: "h:1"}, Ping{N: 1}, Pong{N: 2}, Renew{}, Status{}, Status{Focus: &Focus{Shard: "s1", Room: "go", User: "ada", Limit: 50}}, Drain{Name: "s1"},
 		Yield{Partition: 3, Name: "s1", Boot: "b"}, Offer{Partition: 3, Draining: true}, WatchRooms{},
 		SearchRoom{Room: "go", Text: "lunch", Before: 5, Since: 3, Limit: 50, Tag: "t"}, SearchRoom{Room: "go", Text: "lunch", Limit: 500},
 		SearchRoom{Room: "go", Text: "lunch", Limit: 50, Also: "sales:0 ada+bob:1200"},

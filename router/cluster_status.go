@@ -47,9 +47,9 @@ func (r *Router) Status(ctx context.Context) comms.StatusReport {
 func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *comms.Focus) comms.StatusReport {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	members := r.opts.Gossip.Members()
+	members, settings := r.opts.Gossip.Members(), r.settings.Load()
 	report := comms.StatusReport{
-		Cluster: r.opts.Cluster, Hooks: cmp.Or(r.opts.WebhookURL, r.opts.WebURL), Web: r.opts.WebURL,
+		Cluster: r.opts.Cluster, Hooks: cmp.Or(r.opts.WebhookURL, settings.WebURL), Web: settings.WebURL,
 		Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", r.opts.Gossip.Table().Version()),
 		Members: make([]comms.MemberStatus, len(members)),
 	}
@@ -93,9 +93,9 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	}
 	report.Faults, report.Pins = r.faults(), r.opts.Names.Pins()
 	report.AutoRebalance = r.opts.Names.RebalanceWindow() > 0
-	report.NoAnonymousRead = r.opts.WebhookURL == "" && r.opts.WebURL != "" // Gateways always require a token.
+	report.NoAnonymousRead = r.opts.WebhookURL == "" && settings.WebURL != "" // Gateways always require a token.
 	if r.opts.WebhookListener != nil {
-		report.NoAnonymousRead = !r.opts.AnonymousRead || r.opts.Names.Private()
+		report.NoAnonymousRead = !settings.AnonymousRead || r.opts.Names.Private()
 	}
 	if policy := r.opts.Names.Policy(); policy.State != accounts.PolicyOpen || !policy.Until.IsZero() {
 		report.Door = policy.String()

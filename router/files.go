@@ -19,7 +19,7 @@ import (
 // FileOptions configures file transfers.
 type FileOptions struct {
 	Store    filestore.Store // nil disables files
-	Space    int64           // limit on the bytes in Store; 0 rejects uploads
+	Space    int64           // the Router sets this to Settings.FileSpace
 	SpoolDir string          // holds uploads until they are verified; empty: the system's temporary directory
 	// MayPost returns a *comms.Error if the user may not post in the room. It is required if Store is set.
 	MayPost func(ctx context.Context, room string, user comms.Person) error
@@ -39,7 +39,7 @@ const (
 var (
 	errHelloFirst  = &comms.Error{Code: comms.CodeHelloFirst, Message: "send hello first to log in; files are transferred only after login"}
 	errGuestUpload = &comms.Error{Code: comms.CodeNotAllowed, Message: "sharing files requires an account: register your name first"}
-	errUploadsOff  = &comms.Error{Code: comms.CodeNotAllowed, Message: "file uploads are off on this server; an operator can enable them with --file-space (px help storage)"}
+	errUploadsOff  = &comms.Error{Code: comms.CodeNotAllowed, Message: "file uploads are off on this server; an operator can enable them with px config set file-space SIZE"}
 	errChecksum    = &comms.Error{Code: comms.CodeBadContent, Message: "the uploaded file does not match the SHA-256 checksum in the upload request; the file may have changed during the upload"}
 	errFileGone    = &comms.Error{Code: comms.CodeBadRange, Message: "the file attached to this message is no longer stored"}
 	errFileDamaged = &comms.Error{Code: comms.CodeBadContent, Message: "the stored file is damaged: it is shorter than its message states; an operator can restore it from a backup (px help backup)"}
@@ -123,7 +123,7 @@ func (c *conn) uploadKey(command comms.PutFile) filestore.Key {
 // admitUpload checks the user's permissions and quotas, and returns the sequence number of the room's newest record.
 // The caller must call release when the upload has ended.
 func (c *conn) admitUpload(command comms.PutFile) (head uint64, release func(stored bool), err error) {
-	opts := c.router.opts.Files
+	opts := c.router.fileOptions()
 	switch {
 	case !c.helloDone:
 		return 0, nil, errHelloFirst

@@ -40,7 +40,6 @@ type Options struct {
 	Listener, HTTP      net.Listener // client port, and port for health, status and metrics; the Router closes both
 	WebhookListener     net.Listener // webhook port, for posting and reading over HTTP; may be nil; the Router closes it
 	WebhookURL          string       // public base URL of this or another router's webhook port, without a trailing slash
-	WebURL              string       // URL of the web client, for links, and for webhooks without a WebhookURL; empty: none
 	TLS                 *tls.Config  // for Listener and WebhookListener; nil disables TLS
 	MachineTLS          *tls.Config  // for connections to Listener that ask to switch from plain TCP; nil: none may
 	Gossip              Gossip
@@ -73,10 +72,6 @@ type Options struct {
 	// clients connect to shards directly.
 	Public string
 
-	// AnonymousRead lets /rooms/ROOM on the webhook port serve public rooms without a token. Published pages never
-	// require one, because the rooms' owners chose to publish them.
-	AnonymousRead bool
-
 	Files FileOptions // the zero value disables files
 
 	// BehindProxy accepts key logins even though a reverse proxy terminates the clients' TLS.
@@ -95,6 +90,8 @@ type Replicas interface {
 
 // Router logs clients in, locates rooms for them, and relays rooms for clients that do not connect to shards.
 type Router struct {
+	settings atomic.Pointer[Settings]
+
 	opts     Options
 	logger   *slog.Logger
 	ctx      context.Context
@@ -157,6 +154,7 @@ func New(opts Options) *Router {
 		directory: directory.New(opts.Rooms, opts.Logger), exportSlot: make(chan struct{}, 1),
 		fileSpaceRefresher: make(refresher), accountsRefresher: make(refresher),
 	}
+	r.settings.Store(&Settings{})
 	r.relay = sync.OnceValue(r.startRelay)
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.api = r.newAPIServer()

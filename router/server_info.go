@@ -12,7 +12,7 @@ func (c *conn) serverInfo() comms.ServerInfo {
 	}
 	info := c.router.opts.Names.ServerInfo(c.user)
 	if info.External {
-		info.Web = c.router.opts.WebURL
+		info.Web = c.router.settings.Load().WebURL
 	}
 	return info
 }

@@ -75,7 +75,7 @@ func (f refresher) awaitBriefly(ctx context.Context) {
 
 // measureFileSpace measures the file store, unless the last measurement is recent.
 func (r *Router) measureFileSpace(ctx context.Context) {
-	if err := r.uploads.measureIfNeeded(ctx, r.opts.Files, 0, time.Now()); err != nil {
+	if err := r.uploads.measureIfNeeded(ctx, r.fileOptions(), 0, time.Now()); err != nil {
 		r.logger.Debug("cannot measure the file store", "err", err) // The shards report storage faults.
 	}
 }
@@ -86,5 +86,5 @@ func (r *Router) addFileSpace(ctx context.Context, report *comms.StatusReport) {
 		return
 	}
 	r.fileSpaceRefresher.awaitBriefly(ctx)
-	report.FileBytes, report.FileSpace = r.uploads.used(), r.opts.Files.Space
+	report.FileBytes, report.FileSpace = r.uploads.used(), r.settings.Load().FileSpace
 }

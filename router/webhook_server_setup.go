@@ -5,8 +5,9 @@ import "positivity-exchange/router/internal/httpapi"
 // newAPIServer creates the server for webhooks and the HTTP API.
 func (r *Router) newAPIServer() *httpapi.Server {
 	return httpapi.New(r.ctx, httpapi.Options{
-		Listener: r.opts.WebhookListener, URL: r.opts.WebhookURL, TLS: r.opts.TLS, AnonymousRead: r.opts.AnonymousRead,
-		Names: r.opts.Names, RefreshAccounts: r.refreshAccounts, Relay: r.relay, Topic: r.directory.Topic,
+		Listener: r.opts.WebhookListener, URL: r.opts.WebhookURL, TLS: r.opts.TLS,
+		AnonymousRead: func() bool { return r.settings.Load().AnonymousRead },
+		Names:         r.opts.Names, RefreshAccounts: r.refreshAccounts, Relay: r.relay, Topic: r.directory.Topic,
 		Limiter: r.limiter, PreLogin: r.preLogin, Pool: r.pool, IdleWatcher: r.idleWatcher, Running: &r.wg, Logger: r.logger,
 	})
 }

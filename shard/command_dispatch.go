@@ -159,6 +159,11 @@ func (req request) status(c comms.Status) {
 	report := s.server.Status()
 	if c.Focus != nil {
 		report.Activity = s.server.activityReport(*c.Focus)
+	} else if describe := s.server.opts.DescribeSettings; describe != nil && s.role == comms.AsOperator {
+		report.Settings = describe(s.ctx)
+	}
+	if c.Rooms && s.role == comms.AsMember {
+		report.Rooms = s.server.opts.Rooms
 	}
 	req.reply(report)
 }

@@ -33,7 +33,7 @@ func newRoom(p *partition, name string, head roomHead, tail []*room.Message, cli
 	if time.Now().Before(p.disconnected.unknownUntil) {
 		past.UnknownUntil = p.disconnected.unknownUntil
 	}
-	r := room.Open(name, past, p.server.opts.Limits)
+	r := room.Open(name, past, p.server.limits())
 	if comms.IsPersonal(name) {
 		r.SetPushEnabled(p.server.notifier.HasTargets(comms.RoomPeople(name)[0]))
 	}
@@ -114,7 +114,7 @@ func (s *Server) markRegisteredUsers(e comms.Event) comms.Event {
 
 // retentionPeriod returns the room's retention period, or 0 if it keeps messages forever.
 func (r *openRoom) retentionPeriod() time.Duration {
-	return r.Facts().Retention(r.partition.server.opts.Limits)
+	return r.Facts().Retention(r.partition.server.limits())
 }
 
 // discardDeletedText handles the deletion of text in the room: it clears the event buffer, so that the text is never

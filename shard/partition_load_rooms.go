@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
@@ -69,9 +70,15 @@ func (r *loadLock) acquireWithin(ctx context.Context, wait time.Duration) error 
 
 // fileRoomsOf returns the preconfigured rooms of a partition.
 func (s *Server) fileRoomsOf(partition int) []comms.Room {
-	return slices.DeleteFunc(slices.Clone(s.fileRooms[partition]), func(r comms.Room) bool {
+	rooms := slices.DeleteFunc(slices.Clone(s.fileRooms[partition]), func(r comms.Room) bool {
 		return s.opts.OmitsRoom != nil && s.opts.OmitsRoom(r.Name)
 	})
+	for _, r := range s.settings.Load().Rooms {
+		if membership.Partition(r.Name) == partition {
+			rooms = append(rooms, r)
+		}
+	}
+	return rooms
 }
 
 // createFileRooms stores those of the partition's preconfigured rooms (Options.Rooms, from the rooms file) that the

@@ -108,7 +108,7 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 	if trim {
 		p.trimAt = now.Add(trimInterval)
 	}
-	limits := p.server.opts.Limits
+	limits := p.server.limits()
 	for name, r := range p.rooms {
 		if trim {
 			r.ring.ReleaseIfIdle()

@@ -44,14 +44,12 @@ func newWebPushRig(t *testing.T) *webPushRig {
 	roots := x509.NewCertPool()
 	roots.AddCert(mock.Certificate())
 	hosts, _ := push.ParseHosts([]string{strings.TrimPrefix(mock.URL, "https://")})
-	if err := hosts.SetTokens(mock.URL + " tk_ntfy"); err != nil {
-		t.Fatal(err)
-	}
+	hosts.Tokens = push.Tokens{mock.URL: "tk_ntfy"}
 	pool := peer.NewPool(keys, "s2", "boot", nil)
 	t.Cleanup(func() { pool.Close() })
 	rig.url = mock.URL
 	rig.pushRig = newPushRig(t, func(opts *Options) {
-		opts.WebPush = push.NewWebPoster("https://chat.example.org", hosts, roots)
+		opts.Settings.WebPush = push.NewWebPoster("https://chat.example.org", hosts, roots)
 		opts.ChangeAccount = func(ctx context.Context, change comms.ChangeName) error {
 			return pool.ChangeName(ctx, opts.Listener.Addr().String, change)
 		}
@@ -147,7 +145,7 @@ func TestResponsesOfPushServices(t *testing.T) {
 	if got := failureOfOne(); !strings.Contains(got, "403") || accounts.LastApplied() != stored {
 		t.Errorf("the device list has the failure %q, want the 403, stored once", got)
 	}
-	if faults := rig.server.opts.WebPush.Faults(time.Now()); len(faults) != 1 || !strings.Contains(faults[0].What, "403") {
+	if faults := rig.server.opts.Settings.WebPush.Faults(time.Now()); len(faults) != 1 || !strings.Contains(faults[0].What, "403") {
 		t.Errorf("got the faults %v, want only the 403", faults)
 	}
 	if got := rig.server.Status().Members[0].PushFailed; got != 2 {
@@ -157,7 +155,7 @@ func TestResponsesOfPushServices(t *testing.T) {
 	rig.respond("one", http.StatusCreated)
 	rig.send("ada", "ada+bob", "third")
 	rig.expect("after the failure", "one")
-	if faults := rig.server.opts.WebPush.Faults(time.Now()); failureOfOne() != "" || len(faults) > 0 {
+	if faults := rig.server.opts.Settings.WebPush.Faults(time.Now()); failureOfOne() != "" || len(faults) > 0 {
 		t.Errorf("after a success, got the failure %q and the faults %v", failureOfOne(), faults)
 	}
 }

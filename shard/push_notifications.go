@@ -131,7 +131,7 @@ func (p *partition) recordUserActive(user string) {
 // sendDuePushes posts the notifications whose delay has passed. The caller holds mu.
 func (p *partition) sendDuePushes(now time.Time) {
 	for user, pending := range p.pushQueues {
-		if due := pending.Due(now, p.server.opts.PushDelay); len(due) > 0 {
+		if due := pending.Due(now, p.server.settings.Load().PushDelay); len(due) > 0 {
 			p.server.wg.Go(func() { p.deliverPush(user, due) })
 		}
 		if pending.IsIdle(now) {

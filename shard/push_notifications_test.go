@@ -44,7 +44,7 @@ func newPushRig(t *testing.T, changes ...func(*Options)) *pushRig {
 	t.Cleanup(func() { pool.Close() })
 	hosts, _ := push.ParseHosts([]string{strings.TrimPrefix(mock.URL, "http://")})
 	opts := optionsOn(t, memlog.NewStore().Open())
-	rig.addr, opts.Push, opts.PushDelay = opts.Listener.Addr().String(), push.NewPoster(hosts), time.Hour
+	rig.addr, opts.Settings.Push, opts.Settings.PushDelay = opts.Listener.Addr().String(), push.NewPoster(hosts), time.Hour
 	opts.SendPush = func(ctx context.Context, call comms.Call) error {
 		if !call.Add {
 			defer func() { rig.calls <- call }()

@@ -15,7 +15,7 @@ import (
 
 // withMessageRate sets the per-user message rate limit.
 func withMessageRate(l ratelimit.Limit) func(*Server) {
-	return func(s *Server) { s.opts.Limits.MessageRate = l }
+	return func(s *Server) { s.settings.Load().Limits.MessageRate = l }
 }
 
 // flood sends n messages without waiting for acknowledgements.
@@ -90,7 +90,7 @@ func TestThrottledMessagesAreStoredBeforeMove(t *testing.T) {
 func TestThrottledMessagesOfBlockedUserAreDropped(t *testing.T) {
 	t.Parallel()
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Accounts, opts.Limits.MessageRate = accounts.New(), ratelimit.Limit{Burst: 10, Every: time.Hour}
+	opts.Accounts, opts.Settings.Limits.MessageRate = accounts.New(), ratelimit.Limit{Burst: 10, Every: time.Hour}
 	server := run(t, opts)
 	addr := server.opts.Listener.Addr().String()
 	ada, eve := login(t, addr, "ada"), login(t, addr, "eve")

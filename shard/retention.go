@@ -93,7 +93,7 @@ func (s *Server) retentionPeriod(info roomlog.RoomInfo) time.Duration {
 	if facts.Closed() { // A closed room's text is already deleted.
 		return 0
 	}
-	return facts.Retention(s.opts.Limits)
+	return facts.Retention(s.limits())
 }
 
 // hasRetention reports whether any room of a partition has a retention period or an input history, or is due to be trimmed.
@@ -145,11 +145,13 @@ func (s *Server) observeClock(now time.Time) {
 }
 
 // beginExpiry prepares the scan of one room. It returns nil if nothing in the room can have expired, or if the clock
-// cannot be trusted. The caller holds eraseSlot.
+// or the period cannot be trusted. The caller holds eraseSlot.
 func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.RoomInfo, period time.Duration) (*expiryScan, error) {
 	now := time.Now()
 	s.observeClock(now)
-	if !s.clock.isSettled(period) {
+	facts := room.StoredFacts(info.Name, info)
+	isHeld := s.settings.Load().holdsRetention(now) && !facts.HasOwnRetention()
+	if isHeld || !s.clock.isSettled(period) {
 		return nil, nil
 	}
 	oldest, err := s.opts.Log.Read(ctx, partition, info.Name, max(info.First, 1), 2, 1<<20)

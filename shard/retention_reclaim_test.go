@@ -36,7 +36,7 @@ func TestRetentionFreesALogThatIsTooFullToAcquire(t *testing.T) {
 	t.Parallel()
 	log := &fullLog{Log: fortyDayLog(t)}
 	server := serverOn(t, log, withUptime(2*time.Hour), func(s *Server) {
-		s.opts.Limits.Retention, s.timing.eraseQuiet, s.timing.commandTimeout = 10*aDay, 10*time.Millisecond, 200*time.Millisecond
+		s.settings.Load().Limits.Retention, s.timing.eraseQuiet, s.timing.commandTimeout = 10*aDay, 10*time.Millisecond, 200*time.Millisecond
 	})
 	for deadline := time.Now().Add(time.Minute); server.findPartition(membership.Partition("go")) == nil; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {

@@ -101,7 +101,7 @@ func (req request) listFacts(c comms.ListFacts) {
 	}
 	defer p.mu.Unlock()
 	s := req.session.server
-	facts := r.Facts().SortedList(s.opts.Limits)
+	facts := r.Facts().SortedList(s.limits())
 	if _, confined := a.BotOwner(); confined && comms.IsPersonal(c.Room) {
 		facts = slices.DeleteFunc(facts, mayNamePrivateRoom)
 	}

@@ -12,7 +12,7 @@ import (
 
 const (
 	// pushOfferTTL is how long a gateway remembers whether the cluster offers Web Push.
-	pushOfferTTL = 30 * time.Second
+	pushOfferTTL = 5 * time.Second
 	// deviceRetry is the pause before a session loads its device's state again after a failure.
 	deviceRetry = 5 * time.Second
 )

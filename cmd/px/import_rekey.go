@@ -46,7 +46,7 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 	if !exists(files) { // The import warns if its messages have files.
 		files = ""
 	}
-	return importFrom(c, importSource{former, files}, done, open, reservingLostNames(load))
+	return importFrom(c, importSource{former, files}, done, open, reservingLostNames(suspendingSettings(load)))
 }
 
 // reservingLostNames wraps load so that it also reserves the names of accounts that the export lacks.
@@ -59,6 +59,26 @@ func reservingLostNames(load importer) importer {
 		reserved, err := app.ReserveLostNames(ctx, log)
 		printReserved(reserved)
 		return sum, err
+	}
+}
+
+// suspendingSettings wraps load so that a restore drill deletes, exposes and sends nothing.
+func suspendingSettings(load importer) importer {
+	return func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
+		sum, err := load(ctx, log, path, opts)
+		if err != nil {
+			return sum, err
+		}
+		suspended, err := app.SuspendSettings(context.WithoutCancel(ctx), log)
+		if err != nil {
+			return sum, fmt.Errorf("the rooms were imported, but their settings cannot be suspended: %w; "+
+				"do not start the cluster, and repeat the import into empty storage", err)
+		}
+		if len(suspended) > 0 {
+			opts.Note("suspended these settings: %s. Unless this is a restore drill, start the cluster, and run px config resume",
+				strings.Join(suspended, ", "))
+		}
+		return sum, nil
 	}
 }
 

@@ -9,18 +9,19 @@ import (
 	"positivity-exchange/shard/push"
 )
 
-// readPushTokens loads the access tokens of --push-token-file into hosts. Errors omit the path, which may be a token
+// readPushTokens returns the access tokens of --push-token-file. Errors omit the path, which may be a token
 // that was passed by mistake.
-func readPushTokens(path string, hosts *push.Hosts) error {
+func readPushTokens(path string) (push.Tokens, error) {
 	text, err := textfile.Read(path)
 	if failed, is := errors.AsType[*fs.PathError](err); is {
-		return cmdline.Usagef("cannot read --push-token-file: %v; use the path of a file with lines such as: https://ntfy.sh tk_abc", failed.Err)
+		return nil, cmdline.Usagef("cannot read --push-token-file: %v; use the path of a file with lines such as: https://ntfy.sh tk_abc", failed.Err)
 	}
 	if err != nil {
-		return cmdline.Usagef("cannot read --push-token-file: %v", errors.Unwrap(err))
+		return nil, cmdline.Usagef("cannot read --push-token-file: %v", errors.Unwrap(err))
 	}
-	if err := hosts.SetTokens(textfile.NormalizeLineEnds(string(text))); err != nil {
-		return cmdline.Usagef("--push-token-file: %v", err)
+	tokens, err := push.ParseTokens(textfile.NormalizeLineEnds(string(text)))
+	if err != nil {
+		return nil, cmdline.Usagef("--push-token-file: %v", err)
 	}
-	return nil
+	return tokens, nil
 }

@@ -5,13 +5,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"positivity-exchange/shard/push"
 )
 
-// No host is allowed, so a file that is read correctly is rejected for the host in its second line.
+// A file that is read correctly is rejected for the URL in its second line.
 func TestPushTokenFileIsReadHoweverItWasSaved(t *testing.T) {
-	const text, understood = "# tokens\nhttps://push.px.test tk_a\n", "line 2: the push server is not allowed"
+	const text, understood = "# tokens\nhttps://push.px.test/topic tk_a\n", "line 2: expected a server URL"
 	for content, want := range map[string]string{
 		text:                                   understood,
 		"\xef\xbb\xbf" + text:                  understood,
@@ -25,7 +23,7 @@ func TestPushTokenFileIsReadHoweverItWasSaved(t *testing.T) {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := readPushTokens(path, &push.Hosts{}); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "tk_secret") {
+		if _, err := readPushTokens(path); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "tk_secret") {
 			t.Errorf("%q: got %v, want %q without the path", content, err, want)
 		}
 	}

@@ -7,20 +7,15 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client/command"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
-	"positivity-exchange/comms"
-	"positivity-exchange/comms/server/limits"
+	"positivity-exchange/cmd/internal/settings"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/push"
-	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
 // nodeFlags returns the flags of every command that runs a cluster node.
@@ -28,7 +23,8 @@ func nodeFlags() []cli.Flag {
 	return slices.Concat([]cli.Flag{
 		dataFlag("keep the cluster's data in `DIR`. Nodes that use the same directory find each other without --join"),
 		cmdline.FileFlag("rooms", "JSON `FILE` with the initial rooms of a new cluster (default: 24 built-in rooms)"),
-		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d. This flag does not apply to private rooms, direct messages, or rooms that have their own retention period (default: off)"),
+		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d, in public rooms without their own retention period. This flag applies only to the shards that have it; px config set applies to all (default: off)"),
+		cmdline.StringFlag("private-retention", "", "like --retention, for messages older than `TIME` in private rooms, groups and direct messages (default: off)"),
 		webURLFlag(),
 		logLevelFlag("info"),
 		logFormatFlag(),
@@ -40,14 +36,14 @@ func nodeFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated. For px up, the value may instead be a join token, which px machine token prints", EnvVars: []string{cmdline.EnvName("join")}},
 		cmdline.BoolFlag("no-fence-kill", "do not kill a frozen shard process that holds the lock on a SQLite file. With this flag, the rooms in that file stay unavailable until you kill the process yourself"),
 	), cmdline.Group("Limits",
-		limitFlag("rate-limit", app.DefaultRateLimit, fmt.Sprintf("limit each user to `N` messages per second in each room, after an initial burst of %d times N messages. The value \"off\" or 0 removes the limit", app.BurstSeconds)),
-		limitFlag("presence-limit", app.DefaultPresenceLimit, "shorten the user list of a room that has `N` or more users. The short list shows the users who posted recently, and the number of other users. The value \"off\" or 0 always shows the full list"),
+		limitFlag("rate-limit", settings.DefaultRateLimit, fmt.Sprintf("limit each user to `N` messages per second in each room, after an initial burst of %d times N messages. The value \"off\" or 0 removes the limit", app.BurstSeconds)),
+		limitFlag("presence-limit", settings.DefaultPresenceLimit, "shorten the user list of a room that has `N` or more users. The short list shows the users who posted recently, and the number of other users. The value \"off\" or 0 always shows the full list"),
 		cmdline.StringFlag("file-space", "", "limit the total size of all uploaded files to `SIZE`, such as 20GB. The value \"off\" rejects all uploads (default: 1GB, or off if the cluster was created by a px release that had no file sharing)"),
 		limitExemptFlag(),
 	), storeFlags())
 }
 
-// limitFlag returns a flag whose value is a number or off. Read it with limitFlagValue.
+// limitFlag returns a flag whose value is a number or off.
 func limitFlag(name string, preset int, usage string) cli.Flag {
 	return cmdline.StringFlag(name, "", fmt.Sprintf("%s (default: %d)", usage, preset))
 }
@@ -84,7 +80,7 @@ func pushFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "web-push-host", Usage: "with --web-push, also allow the push service `HOST`; may be repeated, and accepts networks like --push-host (default: off)", EnvVars: []string{cmdline.EnvName("web-push-host")}},
 		&cli.StringSliceFlag{Name: "push-host", Usage: "let shards send push notifications to the push server `HOST`, such as ntfy.sh; may be repeated. If HOST resolves to a private IP address, also allow its network, as in --push-host 10.0.0.0/8 (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
 		cmdline.FileFlag("push-token-file", "`FILE` with ntfy access tokens; each line has the URL of an ntfy server and the token for that server, such as https://ntfy.sh tk_abc"),
-		&cli.DurationFlag{Name: "push-delay", Value: app.DefaultPushDelay, Usage: "send a push notification if a message is still unread after `TIME`", EnvVars: []string{cmdline.EnvName("push-delay")}},
+		&cli.DurationFlag{Name: "push-delay", Value: settings.DefaultPushDelay, Usage: "send a push notification if a message is still unread after `TIME`", EnvVars: []string{cmdline.EnvName("push-delay")}},
 	)
 }
 
@@ -115,97 +111,43 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	} else if web != nil {
 		cfg.WebURL = web.String()
 	}
-	switch value := c.String("anonymous-read"); value {
-	case "", "off": // The value is empty for px shard, which does not have this flag.
-	case "on":
-		cfg.AnonymousRead = true
-	default:
-		return app.Config{}, cmdline.Usagef("--anonymous-read %q: use on or off", value)
-	}
-	cfg.RateLimit, err = limitFlagValue(c, "rate-limit")
-	if err == nil {
-		cfg.PresenceLimit, err = limitFlagValue(c, "presence-limit")
-	}
-	if err != nil {
-		return app.Config{}, err
-	}
 	if err := checkS3Flags(c); err != nil {
 		return cfg, err
 	}
-	if cfg.FileSpace, err = fileSpaceValue(c); err != nil {
+	if cfg.Flags, err = settingFlags(c); err != nil {
 		return app.Config{}, err
 	}
-	if keeps := c.String("retention"); keeps != "" {
-		facts, err := command.ModerationFacts("--retention", "history", []string{keeps})
-		if err != nil {
-			return app.Config{}, cmdline.Usagef("%s", err)
-		}
-		cfg.Retention = comms.Keeps(facts[0].Value)
-	}
-	if cfg.LimitExempt, err = parseLimitExempt(c.StringSlice("limit-exempt")); err != nil {
-		return app.Config{}, err
-	}
-	pushHosts := slices.DeleteFunc(slices.Clone(c.StringSlice("push-host")), func(host string) bool { return host == "off" })
-	var bad string
-	if cfg.PushHosts, bad = push.ParseHosts(pushHosts); bad != "" {
-		return app.Config{}, cmdline.Usagef("--push-host %q: use a host, such as ntfy.sh or ntfy.lan:2586, or a network, such as 10.0.0.0/8", bad)
+	if cfg.Flags.IsOn(settings.WebPush) && !settings.AllowsWebPush(cfg.WebURL) {
+		return app.Config{}, cmdline.Usagef("--web-push requires --web-url with https, such as https://chat.example.org, " +
+			"because browsers allow notifications only there")
 	}
 	if path := c.String("push-token-file"); path != "" {
-		if err := readPushTokens(path, &cfg.PushHosts); err != nil {
+		if cfg.PushTokens, err = readPushTokens(path); err != nil {
 			return app.Config{}, err
 		}
 	}
-	if err := applyWebPushFlags(c, &cfg); err != nil {
-		return app.Config{}, err
-	}
-	if cfg.PushDelay = c.Duration("push-delay"); cfg.PushDelay < 0 {
-		return app.Config{}, cmdline.Usagef("--push-delay %s: the delay cannot be negative", cfg.PushDelay)
-	}
 	cfg.TLS, cfg.NoFenceKill, cfg.BehindProxy = secure, c.Bool("no-fence-kill"), c.Bool("behind-proxy")
-	cfg.Logger, cfg.GivenFlags = logger, givenFlags(c, app.SharedFlags())
+	cfg.Logger = logger
 	return cfg, nil
 }
 
-// givenFlags returns those of names that are set to a value. An empty value selects a flag's default.
-func givenFlags(c *cli.Context, names []string) []string {
-	return slices.DeleteFunc(names, func(name string) bool {
-		if _, isList := cmdline.FindFlag(c.Command, name).(*cli.StringSliceFlag); isList {
-			return strings.Join(c.StringSlice(name), "") == ""
+// settingFlags returns the cluster settings that a command's flags set.
+func settingFlags(c *cli.Context) (settings.Values, error) {
+	values := settings.Values{}
+	for _, s := range settings.All() {
+		text := c.String(s.Name)
+		if _, isList := cmdline.FindFlag(c.Command, s.Name).(*cli.StringSliceFlag); isList {
+			text = strings.Trim(strings.Join(c.StringSlice(s.Name), ","), ",")
 		}
-		return !c.IsSet(name) || c.String(name) == ""
-	})
-}
-
-// limitFlagValue converts a limit flag to the convention of app.Config: 0 if the flag is unset, and negative for no
-// limit.
-func limitFlagValue(c *cli.Context, name string) (int, error) {
-	value := c.String(name)
-	switch n, err := strconv.ParseInt(value, 0, 0); {
-	case value == "":
-		return 0, nil
-	case value == "off" || err == nil && n == 0:
-		return -1, nil
-	case err != nil || n < 0:
-		return 0, cmdline.Usagef("--%s %q: use a positive whole number, or off", name, value)
-	default:
-		return int(n), nil
-	}
-}
-
-// fileSpaceValue converts --file-space to the convention of app.Config.FileSpace.
-func fileSpaceValue(c *cli.Context) (int64, error) {
-	switch value := c.String("file-space"); value {
-	case "":
-		return 0, nil
-	case "off", "0":
-		return -1, nil
-	default:
-		size, err := jetstreamlog.ParseSize(value)
-		if err != nil {
-			return 0, cmdline.Usagef("--file-space %q: %s, or off", value, err)
+		if s.Parse == nil || !c.IsSet(s.Name) || text == "" { // An empty value is like a missing flag.
+			continue
 		}
-		return size, nil
+		var err error
+		if values[s.Name], err = s.Parse(text); err != nil {
+			return nil, cmdline.Usagef("--%s %q: %v", s.Name, text, err)
+		}
 	}
+	return values, nil
 }
 
 // checkPublicAddr returns an error if addr is not one that clients can dial.
@@ -217,15 +159,15 @@ func checkPublicAddr(addr string) error {
 	return nil
 }
 
-// parseLimitExempt parses --limit-exempt, the networks that are exempt from per-address limits. It adds the loopback
-// networks unless one of the values is "off" or, in the old spelling, "none".
-func parseLimitExempt(values []string) ([]netip.Prefix, error) {
-	shared := limits.Loopback()
-	if i := slices.IndexFunc(values, func(v string) bool { return v == "off" || v == "none" }); i >= 0 {
-		shared, values = shared[:0], slices.Delete(slices.Clone(values), i, i+1)
-	}
-	named, err := parseNetworkFlag("limit-exempt", values)
-	return append(shared, named...), err
+// limitExemptValue returns the networks that a gateway exempts from per-address limits.
+func limitExemptValue(c *cli.Context) ([]netip.Prefix, error) {
+	flags, err := settingFlags(c)
+	return exemptNetworks(flags), err
+}
+
+// exemptNetworks returns the networks of --limit-exempt, or its default.
+func exemptNetworks(flags settings.Values) []netip.Prefix {
+	return settings.Cluster{}.ValuesOf(settings.Node{Flags: flags}).Networks(settings.LimitExempt)
 }
 
 // parseNetworkFlag parses the values of a flag, each of which is an IP address or a network.

@@ -233,7 +233,11 @@ func importBackup(c *cli.Context, export, files, secretFile string, asOwner func
 		}
 	}
 	load := func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
-		return transfer.Import(ctx, log, in, opts)
+		sum, err := transfer.Import(ctx, log, in, opts)
+		if err != nil {
+			return sum, err
+		}
+		return sum, app.ResumeSettings(ctx, log) // The backup may be from a cluster that px import has restored.
 	}
 	return asOwner(func() error {
 		err := importFrom(c, from, "imported", app.OpenLog, load)

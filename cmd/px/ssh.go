@@ -63,7 +63,7 @@ func runSSH(c *cli.Context) error {
 		return cmdline.Usagef("--max-sessions %d: use 1 or more", opts.MaxSessions)
 	}
 	var err error
-	if opts.LimitExempt, err = parseLimitExempt(c.StringSlice("limit-exempt")); err != nil {
+	if opts.LimitExempt, err = limitExemptValue(c); err != nil {
 		return err
 	}
 	if opts.Logger, err = loggerTo(c, os.Stderr); err != nil {
@@ -192,6 +192,11 @@ func (s *sshServer) run(ctx context.Context, printReady func(ready string)) (err
 		}
 	}
 	printReady(fmt.Sprintf("ready ssh=%s host-key=%s", s.listener.Addr(), ssh.FingerprintSHA256(s.host.PublicKey())))
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	following.Go(func() { s.FollowLimitExempt(ctx) })
 	return s.Run(ctx, s.listener, s.host)
 }
 
@@ -216,7 +221,8 @@ func startEmbeddedSSH(ctx context.Context, c *cli.Context, cfg app.Config, route
 		return "", nil, err
 	}
 	server, err := newSSHServer(c, c.String("ssh"), sshd.Options{
-		Routers: []string{router}, Dial: dialLocalRouter(dial, cfg.Public, router), MaxSessions: defaultSSHSessions, LimitExempt: cfg.LimitExempt, Logger: cfg.Logger,
+		Routers: []string{router}, Dial: dialLocalRouter(dial, cfg.Public, router), MaxSessions: defaultSSHSessions,
+		LimitExempt: exemptNetworks(cfg.Flags), Logger: cfg.Logger,
 	})
 	if err != nil {
 		return "", nil, err

@@ -60,7 +60,7 @@ func unusedFlagRules(c *cli.Context) []flagRule {
 	return []flagRule{
 		{!role.hasRouter, "this process runs no router", routerFlags},
 		{!role.hasShard, "this process runs no shard", []string{
-			"retention", "rate-limit", "presence-limit", "no-fence-kill", "nats-read-cache",
+			"retention", "private-retention", "rate-limit", "presence-limit", "no-fence-kill", "nats-read-cache",
 		}},
 		{!hasClient, "this process opens no client", []string{"user"}},
 		{!role.usesSQLite, "the rooms are not in SQLite files", []string{"local-disk", "no-fence-kill"}},
@@ -72,8 +72,6 @@ func unusedFlagRules(c *cli.Context) []flagRule {
 		{isOff(c, "acme"), "--acme is not set", []string{"acme-directory"}},
 		{isOff(c, "oidc-issuer"), "--oidc-issuer is not set", signOn},
 		{isOff(c, "s3-url"), "--s3-url is not set", flagNames(s3Flags())},
-		{isOff(c, "web-push") && !role.isMachine, "--web-push is not set", []string{"web-push-host"}},
-		{isOff(c, "web-push") && isOff(c, "push-host") && !role.isMachine, "push notifications are off", []string{"push-delay"}},
 		{isOff(c, "webhook-listen") && !role.isMachine, "--webhook-listen is not set", []string{"anonymous-read"}},
 	}
 }

@@ -49,9 +49,9 @@ func TestServerFlagsWorkOrWarnInEachRole(t *testing.T) {
 	const (
 		everywhere = "data rooms web-url log-level log-format check-config env-file secret-file advertise gossip join " +
 			"limit-exempt store tls-cert tls-key tls-ca s3-url name shards http no-client backup restore new-cluster " +
-			"machine peers join-file no-store web-push push-host push-token-file "
+			"machine peers join-file no-store web-push web-push-host push-host push-delay push-token-file "
 		router = "public behind-proxy webhook-listen webhook-url file-space ssh setup web "
-		shard  = "retention rate-limit presence-limit "
+		shard  = "retention private-retention rate-limit presence-limit "
 		sqlite = "local-disk no-fence-kill sync "
 		// These require another flag, which the roles below omit unless they name it.
 		web    = "web-http old-url preview-host pprof max-sessions trusted-proxy acme oidc-issuer "
@@ -59,7 +59,7 @@ func TestServerFlagsWorkOrWarnInEachRole(t *testing.T) {
 		nats   = "nats-creds nats-nkey nats-ca nats-cert nats-key nats-replicas nats-monitor nats-tls-first " +
 			"nats-inbox-prefix nats-domain nats-stream-size "
 		s3        = "s3-region s3-access-key s3-secret-key-file "
-		inherited = "web-push-host push-delay anonymous-read " // Machines may inherit what these require.
+		inherited = "anonymous-read " // Other machines may have the port that this requires.
 		dependent = web + signOn + nats + s3 + "acme-directory nats-read-cache user "
 		others    = "listen cluster replaces"
 	)

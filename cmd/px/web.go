@@ -222,10 +222,14 @@ func (s *webServer) readyLine() string {
 
 // run serves both ports until ctx is cancelled.
 func (s *webServer) run(ctx context.Context, cluster gateway.Cluster) error {
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	following.Go(func() { s.FollowLimitExempt(ctx, cluster) })
 	if s.monitoring == nil {
 		return s.Run(ctx, s.listener, s.link, cluster)
 	}
-	ctx, cancel := context.WithCancel(ctx)
 	monitoringEnded := make(chan error, 1)
 	go func() { monitoringEnded <- s.RunMonitoring(ctx, s.monitoring, cluster) }()
 	err := s.Run(ctx, s.listener, s.link, cluster)

@@ -106,7 +106,7 @@ func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.
 	if opts.Provider, err = newProvider(c, urlFlag, opts.URL); err != nil {
 		return opts, err
 	}
-	if opts.LimitExempt, err = parseLimitExempt(c.StringSlice("limit-exempt")); err != nil {
+	if opts.LimitExempt, err = limitExemptValue(c); err != nil {
 		return opts, err
 	}
 	proxies := slices.DeleteFunc(c.StringSlice("trusted-proxy"), func(value string) bool { return value == "off" })

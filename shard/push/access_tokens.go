@@ -9,10 +9,13 @@ import (
 	"positivity-exchange/comms/server/allowlist"
 )
 
-// SetTokens sets the operator's access tokens from the text of a token file. Each line has a server URL and a token, such
+// Tokens holds the operator's access tokens, by server origin.
+type Tokens map[string]string
+
+// ParseTokens parses the text of a token file. Each line has a server URL and a token, such
 // as "https://ntfy.sh tk_abc". Blank lines and lines that start with # are ignored. Errors never quote the text.
-func (h *Hosts) SetTokens(text string) error {
-	tokens := map[string]string{}
+func ParseTokens(text string) (Tokens, error) {
+	tokens := Tokens{}
 	for i, line := range strings.Split(text, "\n") {
 		fields := strings.Fields(line)
 		if len(fields) == 0 || strings.HasPrefix(fields[0], "#") {
@@ -21,20 +24,14 @@ func (h *Hosts) SetTokens(text string) error {
 		server, err := url.Parse(strings.TrimSuffix(fields[0], "/"))
 		switch {
 		case err != nil, len(fields) != 2, server.Scheme != "http" && server.Scheme != "https", server.User != nil, server.Path != "":
-			return fmt.Errorf("line %d: expected a server URL and a token, such as: https://ntfy.sh tk_abc", i+1)
+			return nil, fmt.Errorf("line %d: expected a server URL and a token, such as: https://ntfy.sh tk_abc", i+1)
 		case strings.ContainsFunc(fields[1], func(r rune) bool { return r <= ' ' || r > '~' }):
-			return fmt.Errorf("line %d: the token must be printable ASCII", i+1)
-		case h.Check(fields[0]) != nil:
-			return fmt.Errorf("line %d: the push server is not allowed; add its host to --push-host", i+1)
+			return nil, fmt.Errorf("line %d: the token must be printable ASCII", i+1)
 		}
 		tokens[originOf(server)] = fields[1]
 	}
-	h.tokens = tokens
-	return nil
+	return tokens, nil
 }
-
-// HasTokens reports whether the operator has set any access token.
-func (h Hosts) HasTokens() bool { return len(h.tokens) > 0 }
 
 // originOf returns the scheme, host and port of a URL. Tokens are matched by origin, so that a user cannot make px send a
 // token for an HTTPS server in clear text by choosing an http:// topic.
@@ -47,7 +44,7 @@ func (h Hosts) authorize(request *http.Request) {
 		request.SetBasicAuth(user.Username(), password) // ntfy treats the password as a token if the username is empty
 	} else if user.Username() != "" {
 		request.SetBasicAuth("", user.Username())
-	} else if token := h.tokens[originOf(request.URL)]; token != "" {
+	} else if token := h.Tokens[originOf(request.URL)]; token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 }

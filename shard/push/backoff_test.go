@@ -56,7 +56,8 @@ func mockPoster(t *testing.T, tokens string, handler http.HandlerFunc) (Poster, 
 	t.Cleanup(server.Close)
 	host := strings.TrimPrefix(server.URL, "http://")
 	hosts, _ := ParseHosts([]string{host})
-	if err := hosts.SetTokens(strings.ReplaceAll(tokens, "HOST", host)); err != nil {
+	var err error
+	if hosts.Tokens, err = ParseTokens(strings.ReplaceAll(tokens, "HOST", host)); err != nil {
 		t.Fatal(err)
 	}
 	return NewPoster(hosts), host
@@ -128,12 +129,12 @@ func FuzzTokenFile(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		hosts, _ := ParseHosts([]string{"ntfy.sh"})
-		if err := hosts.SetTokens(text); err != nil && strings.Contains(err.Error(), "secret") {
+		tokens, err := ParseTokens(text)
+		if err != nil && strings.Contains(err.Error(), "secret") {
 			t.Errorf("the error quotes the file: %v", err)
 		}
-		for origin := range hosts.tokens {
-			if origin != "https://ntfy.sh" && origin != "http://ntfy.sh" {
+		for origin := range tokens {
+			if !strings.HasPrefix(origin, "https://") && !strings.HasPrefix(origin, "http://") {
 				t.Errorf("a token is set for %s", origin)
 			}
 		}

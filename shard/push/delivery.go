@@ -73,7 +73,7 @@ func (n *Notifier) title() string { return cmp.Or(n.opts.Accounts.TeamName(), "p
 
 // subscriptions is accounts.Directory.Subscriptions, but returns none unless Web Push is enabled.
 func (n *Notifier) subscriptions(user, key string) []*accounts.Subscription {
-	if n.opts.Browsers == nil {
+	if n.opts.Browsers() == nil {
 		return nil
 	}
 	return n.opts.Accounts.Subscriptions(user, key)
@@ -86,7 +86,7 @@ func (n *Notifier) HasTargets(user string) bool {
 
 // postToTopic posts a notification to a user's ntfy topic. It returns nil on success.
 func (n *Notifier) postToTopic(ctx context.Context, to comms.Phone, notice, room string) *Failure {
-	err := n.opts.Topics.PostAbout(ctx, to.URL, notice, room)
+	err := n.opts.Topics().PostAbout(ctx, to.URL, notice, room)
 	n.observe(err)
 	failure, _ := errors.AsType[*Failure](err)
 	return failure
@@ -95,7 +95,11 @@ func (n *Notifier) postToTopic(ctx context.Context, to comms.Phone, notice, room
 // postToBrowser posts a notification to a subscription, and stores the result for the user's device list. It returns
 // nil on success. Accounts are never compacted, so only the first of consecutive failures is stored.
 func (n *Notifier) postToBrowser(ctx context.Context, user string, to *accounts.Subscription, message WebMessage) *Failure {
-	failure := n.opts.Browsers.Post(ctx, n.opts.Accounts.PushKey(), to, message)
+	browsers := n.opts.Browsers()
+	if browsers == nil {
+		return nil // Web Push has just been turned off.
+	}
+	failure := browsers.Post(ctx, n.opts.Accounts.PushKey(), to, message)
 	change := comms.ChangeName{User: user, Do: comms.NotePush, Code: to.ID()}
 	switch {
 	case failure == nil:
@@ -128,21 +132,22 @@ func (n *Notifier) observe(err error) {
 // CheckChange returns nil unless an account change asks for notifications that this shard may not post.
 func (n *Notifier) CheckChange(c comms.ChangeName) error {
 	subscribes := c.Do == comms.SetSubscription && c.Value != ""
+	browsers := n.opts.Browsers()
 	switch {
 	case c.Do == comms.SetPhone:
 		to, err := comms.ParsePhone(c.Value)
 		if err != nil || to.URL == "" {
 			return err
 		}
-		return n.opts.Topics.Check(to.URL)
-	case (subscribes || c.Do == comms.CreatePushKey) && n.opts.Browsers == nil:
-		return room.NotAllowed("this server does not send notifications to browsers; an operator can enable them with --web-push")
+		return n.opts.Topics().Check(to.URL)
+	case (subscribes || c.Do == comms.CreatePushKey) && browsers == nil:
+		return room.NotAllowed("this server does not send notifications to browsers; an operator can enable them with px config set web-push on")
 	case subscribes:
 		to, err := accounts.ParseSubscription(c.Value)
 		if err != nil {
 			return err
 		}
-		return n.opts.Browsers.Check(to.Endpoint)
+		return browsers.Check(to.Endpoint)
 	}
 	return nil
 }
@@ -171,7 +176,7 @@ func (n *Notifier) RemindOfSignOn(ctx context.Context, user string) {
 	if reminder.Topic.URL != "" {
 		_ = n.postToTopic(ctx, reminder.Topic, reminder.Text+" "+reminder.Link, "")
 	}
-	if n.opts.Browsers == nil {
+	if n.opts.Browsers() == nil {
 		return
 	}
 	for _, to := range reminder.Browsers {

@@ -13,7 +13,7 @@ import (
 // Hosts is the operators' allowlist of push servers. The zero value allows none.
 type Hosts struct {
 	allowed allowlist.Hosts
-	tokens  map[string]string // the operator's access tokens, by server origin
+	Tokens  Tokens
 }
 
 // ParseHosts is like allowlist.Parse.
@@ -21,9 +21,6 @@ func ParseHosts(values []string) (h Hosts, bad string) {
 	h.allowed, bad = allowlist.Parse(values)
 	return h, bad
 }
-
-// Values returns a list from which ParseHosts creates the same allowlist.
-func (h Hosts) Values() []string { return h.allowed.Values() }
 
 // Check returns nil if the host of a topic URL is allowed. The error is a *comms.Error.
 func (h Hosts) Check(topic string) error {
@@ -35,7 +32,10 @@ func (h Hosts) Check(topic string) error {
 		return nil
 	}
 	host := allowlist.HostOf(u)
-	return &comms.Error{Code: comms.CodeNotAllowed, Message: "this cluster does not send push notifications to " + host + "; an operator can allow it with --push-host " + host + " on every shard"}
+	return &comms.Error{
+		Code:    comms.CodeNotAllowed,
+		Message: "this cluster does not send push notifications to " + host + "; an operator can add it to push-host with px config set",
+	}
 }
 
 // checkDialAddress is the dialer's Control function. It checks each address immediately before connecting, which defeats DNS

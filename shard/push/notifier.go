@@ -29,8 +29,8 @@ type Shard interface {
 type Options struct {
 	Log      roomlog.Log
 	Accounts *accounts.Directory
-	Topics   Poster
-	Browsers *WebPoster // nil disables Web Push
+	Topics   func() Poster     // returns the current poster
+	Browsers func() *WebPoster // returns the current poster, or nil while Web Push is off
 	Logger   *slog.Logger
 
 	// ChangeAccount stores the result of a post for the user's device list. It may be nil.
@@ -63,7 +63,7 @@ func (n *Notifier) Totals() (accepted, failed uint64) { return n.accepted.Load()
 
 // Faults returns the problems with push servers.
 func (n *Notifier) Faults(now time.Time) []comms.Fault {
-	return append(n.opts.Topics.Faults(now), n.opts.Browsers.Faults(now)...)
+	return append(n.opts.Topics().Faults(now), n.opts.Browsers().Faults(now)...)
 }
 
 func (n *Notifier) reader(user string) attention.Reader {

@@ -31,6 +31,12 @@ func NewPoster(hosts Hosts) Poster {
 	return Poster{Hosts: hosts, backoff: &backoff{}, failures: &failures{}, client: newClient(hosts, nil)}
 }
 
+// With returns a Poster with other settings. It shares the pauses and failures of p.
+func (p Poster) With(hosts Hosts, webURL string) Poster {
+	p.Hosts, p.WebURL, p.client = hosts, webURL, newClient(hosts, nil)
+	return p
+}
+
 // newClient returns a client that connects only to the addresses that hosts allows, and follows no redirect. It never
 // uses a proxy, which would prevent it from checking the resolved addresses.
 func newClient(hosts Hosts, roots *x509.CertPool) *http.Client {

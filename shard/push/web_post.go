@@ -34,14 +34,22 @@ type WebPoster struct {
 	client *http.Client
 
 	tokens   vapidTokens
-	backoff  backoff
-	failures failures
+	backoff  *backoff
+	failures *failures
 }
 
 // NewWebPoster returns a poster whose notifications link to the web client at webURL. If roots is nil, it trusts the
 // system's certificate authorities.
 func NewWebPoster(webURL string, hosts Hosts, roots *x509.CertPool) *WebPoster {
-	return &WebPoster{webURL: webURL, hosts: hosts, client: newClient(hosts, roots)}
+	return &WebPoster{webURL: webURL, hosts: hosts, client: newClient(hosts, roots), backoff: &backoff{}, failures: &failures{}}
+}
+
+// With returns a poster with other settings, which trusts the system's certificate authorities. It shares the pauses
+// and failures of p.
+func (p *WebPoster) With(webURL string, hosts Hosts) *WebPoster {
+	next := NewWebPoster(webURL, hosts, nil)
+	next.backoff, next.failures = p.backoff, p.failures
+	return next
 }
 
 // Check returns nil if px may post to an endpoint. The error is a *comms.Error.
@@ -60,7 +68,7 @@ func (p *WebPoster) Check(endpoint string) error {
 	}
 	return &comms.Error{
 		Code:    comms.CodeNotAllowed,
-		Message: "this server does not send notifications to " + host + "; an operator can allow it with --web-push-host " + host,
+		Message: "this server does not send notifications to " + host + "; an operator can add it to web-push-host with px config set",
 	}
 }
 

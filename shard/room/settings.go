@@ -84,11 +84,26 @@ func (f *Facts) label() string {
 
 // Retention returns the room's retention period, or 0 if it keeps messages forever.
 func (f *Facts) Retention(limits Limits) time.Duration {
-	own, isSet := f.Set[comms.FactKeeps]
-	if !isSet && !comms.IsPrivate(f.Room) {
-		return limits.Retention
+	switch {
+	case f.HasOwnRetention():
+		return comms.Keeps(f.Set[comms.FactKeeps])
+	case comms.IsPersonal(f.Room): // Personal rooms and the accounts hold state, which must not expire.
+		return 0
+	case comms.IsPrivate(f.Room):
+		return limits.PrivateRetention
 	}
-	return comms.Keeps(own)
+	return limits.Retention
+}
+
+// HasOwnRetention reports whether the room overrides the default retention period.
+func (f *Facts) HasOwnRetention() bool {
+	_, isSet := f.Set[comms.FactKeeps]
+	return isSet
+}
+
+// IsShorterRetention reports whether a retention period deletes more than another. 0 means forever.
+func IsShorterRetention(period, than time.Duration) bool {
+	return period > 0 && (than == 0 || period < than)
 }
 
 // role returns a username's effective role in the room, or "" for none. A ban overrides a mute, and both override a

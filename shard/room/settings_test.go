@@ -40,3 +40,23 @@ func TestRoomRetentionOverridesClusterDefault(t *testing.T) {
 		})
 	}
 }
+
+func TestPrivateRetentionCoversOnlyConversations(t *testing.T) {
+	limits := Limits{Retention: time.Hour, PrivateRetention: 2 * time.Hour}
+	for _, test := range []struct {
+		room, own string
+		want      time.Duration
+	}{
+		{"go", "", time.Hour},
+		{"board~k3f9q2x7", "", 2 * time.Hour},
+		{"board~k3f9q2x7", "0", 0},
+		{"ada+bob", "", 2 * time.Hour},
+		{"@ada", "", 0},
+		{"@people", "", 0},
+	} {
+		facts := StoredFacts(test.room, roomlog.RoomInfo{Facts: roomlog.WithFact(nil, comms.Fact{Key: comms.FactKeeps, Value: test.own})})
+		if got := facts.Retention(limits); got != test.want {
+			t.Errorf("%s with its own period %q: got %v, want %v", test.room, test.own, got, test.want)
+		}
+	}
+}

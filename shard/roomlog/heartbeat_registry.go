@@ -22,6 +22,10 @@ type Process struct {
 	Version int `json:"version,omitempty"`
 	// Bucket is the node's --s3-url.
 	Bucket string `json:"bucket,omitempty"`
+	// Flags has the node's flags for cluster settings, as a URL query. It must stay short, and contain no secrets.
+	Flags string `json:"flags,omitempty"`
+	// FollowsSettings is false in 0.13.0, whose nodes publish no Flags and ignore stored settings.
+	FollowsSettings bool `json:"follows,omitempty"`
 	// RequestsClaim is always true. Nodes of 0.13.0 do not start beside a node without it.
 	RequestsClaim bool `json:"requests_claim,omitempty"`
 }

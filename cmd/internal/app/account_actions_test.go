@@ -176,6 +176,8 @@ func exampleChange(do, user string) comms.ChangeName {
 		c.Code, c.Value = keys.Cluster(), comms.SecretNew+" "+keys.Secrets()
 	case comms.SetException:
 		c.Value = "7"
+	case comms.ChangeSettings:
+		c.Value = "reset push-delay"
 	case comms.SetAutoRebalance:
 		c.Value = "off"
 	case comms.PinPartition:

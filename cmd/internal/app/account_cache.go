@@ -128,8 +128,8 @@ func (n *accountCache) refresh(ctx context.Context) error {
 	return err
 }
 
-// watchAccounts keeps the accounts up to date until ctx is cancelled. It also follows secret rotations and partition
-// pins, which are recorded with the accounts.
+// watchAccounts keeps the accounts up to date until ctx is cancelled. It also follows secret rotations, settings and
+// partition pins, which are recorded with the accounts.
 func (m *node) watchAccounts(ctx context.Context) error {
 	outage := roomlog.NewOutage(m.logger, "cannot read accounts from storage; retrying", "accounts are readable again")
 	for {
@@ -137,6 +137,7 @@ func (m *node) watchAccounts(ctx context.Context) error {
 		if ctx.Err() == nil {
 			outage.Observe(err)
 			m.applyPins()
+			m.updateSettings(err)
 			m.health.Set("names", m.accountsFault(err)...)
 			if err := m.reloadSecret(ctx); err != nil {
 				return err

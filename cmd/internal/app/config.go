@@ -1,28 +1,25 @@
 package app
 
 import (
-	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/settings"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/filestore/s3store"
 	"positivity-exchange/comms/server/limits"
-	"positivity-exchange/comms/server/ratelimit"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources"
 	"positivity-exchange/router"
 	"positivity-exchange/shard/push"
-	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
@@ -39,7 +36,6 @@ type Config struct {
 	WebhookListen  string   // router only: host:port for webhooks and the HTTP API, or "systemd"; empty: disabled
 	WebhookURL     string   // public URL of this or another router's webhook listener; empty: derived from this router's host
 	WebURL         string   // URL of the web client, for links; empty: none
-	AnonymousRead  bool     // the webhook port serves public rooms without a token
 	Advertise      string   // host or host:port at which others reach this node, if not Listen
 	Public         string   // the router's public host:port for relayed clients; empty: clients connect to shards directly
 	BehindProxy    bool     // router only: a proxy terminates the clients' TLS
@@ -60,31 +56,13 @@ type Config struct {
 	// MigratesFrom is the identity of the SQLite files whose rooms a machine copies to new streams; see roomlog.Origin.
 	MigratesFrom string
 
-	// RateLimit is how many messages per second a user may send in a room. A burst may contain BurstSeconds seconds'
-	// worth of messages. A negative value disables it. 0 selects the default.
-	RateLimit int
-	// PresenceLimit is a number of users. Once a room has that many, its clients no longer receive the full list of
-	// names. A negative value disables it. 0 selects the default, or no limit in a cluster created by the first
-	// release.
-	PresenceLimit int
-	// Retention is the retention period of rooms whose owners have not set one; 0 keeps messages forever. It does not
-	// apply to private rooms.
-	Retention time.Duration
-	// FileSpace is the limit on the total size of uploaded files, in bytes. A negative value rejects uploads. 0 selects
-	// DefaultFileSpace, or rejects uploads in a cluster created by a release without files.
-	FileSpace int64
+	// Flags has the cluster settings that the operator has passed to this process, in their normal form. Those of kind
+	// settings.File and settings.Address have fields of their own.
+	Flags      settings.Values
+	PushTokens push.Tokens // content of --push-token-file
+
 	// S3 is the bucket to which files can be moved. Its URL is empty if there is none.
 	S3 s3store.Config
-	// LimitExempt lists the networks that are exempt from per-address limits because many users share them, as behind a
-	// proxy. nil means the loopback networks.
-	LimitExempt []netip.Prefix
-
-	PushHosts push.Hosts // hosts to which shards may send push notifications
-
-	WebPushURL   string     // URL of the web client, which Web Push notifications link to; empty disables Web Push
-	WebPushHosts push.Hosts // push services that are allowed in addition to push.WebServices
-
-	PushDelay time.Duration // how long a message stays unread before it is pushed; 0: DefaultPushDelay
 
 	Sync         string // when storage flushes writes to disk; empty: roomlog.SyncFull
 	NoFenceKill  bool   // never kill a frozen shard process
@@ -105,32 +83,19 @@ type Config struct {
 	// IsStoreIntact is a machine's jetstreamlog.CacheOptions.IsIntact. It may be nil.
 	IsStoreIntact func(machine string) bool
 
-	// GivenFlags lists those of SharedFlags that the operator has set. A machine does not inherit them.
-	GivenFlags  []string
-	customRooms []comms.Room // content of RoomsFile, or the inherited list; set by Inherit
+	// OnSettings receives the settings that a machine reports to the others, whenever they may have changed. It may be nil.
+	OnSettings func(machine.Settings)
+
+	customRooms []comms.Room    // content of RoomsFile, or the inherited list
+	inherited   settings.Values // set by Inherit
 
 	onMachine  bool                // set by OnMachine
 	connLimits *limits.ConnLimiter // connection limits shared by the nodes of a process; nil: the node creates its own
 	accounts   *accountCache       // account cache shared by the nodes of a process; nil: the node creates its own
 }
 
-const (
-	// DefaultRateLimit and DefaultPresenceLimit are the defaults of Config.RateLimit and Config.PresenceLimit.
-	DefaultRateLimit, DefaultPresenceLimit = 50, 1000
-	// BurstSeconds is the burst size of the rate limit, in seconds' worth of messages.
-	BurstSeconds = 100
-)
-
-// DefaultPushDelay is the default of Config.PushDelay, the delay before a push notification.
-const DefaultPushDelay = time.Minute
-
-// limits returns the room limits, with defaults applied. A negative value means no limit.
-func (c Config) limits() room.Limits {
-	rate, presence := cmp.Or(c.RateLimit, DefaultRateLimit), cmp.Or(c.PresenceLimit, DefaultPresenceLimit)
-	return room.Limits{
-		MessageRate: ratelimit.PerSecond(rate, BurstSeconds*rate), PresenceLimit: max(presence, 0), Retention: c.Retention,
-	}
-}
+// BurstSeconds is the burst size of the rate limit, in seconds' worth of messages.
+const BurstSeconds = 100
 
 // NATS configures the connection to the NATS servers of Config.Log.
 type NATS struct {
@@ -192,4 +157,17 @@ func (c Config) rooms() ([]comms.Room, error) {
 		rooms[i] = comms.Room{Name: r.Name, Description: r.Description}
 	}
 	return rooms, nil
+}
+
+// withRoomsLoaded returns the configuration with the content of its rooms file, if it has one.
+func (c Config) withRoomsLoaded() (_ Config, err error) {
+	if c.RoomsFile != "" {
+		c.customRooms, err = c.rooms()
+	}
+	return c, err
+}
+
+func (c Config) roomsJSON() []byte {
+	text, _ := json.Marshal(c.customRooms) // Rooms consist of strings and numbers.
+	return text
 }

@@ -12,28 +12,12 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// DefaultFileSpace is the default of Config.FileSpace in a new cluster.
-const DefaultFileSpace = 1 << 30
-
-// WithStorageDefaults returns the configuration with the default that depends on the storage: that of FileSpace.
-func (c Config) WithStorageDefaults(log roomlog.Log) Config {
-	if c.FileSpace != 0 {
-		return c
-	}
-	c.FileSpace = DefaultFileSpace
-	if storer, ok := log.(roomlog.FileStorer); !ok || storer.PredatesFiles() {
-		c.FileSpace = -1
-	}
-	return c
-}
-
 // fileOptions returns a router's configuration for file transfers.
 func (c Config) fileOptions(log roomlog.Log, names *accountCache) router.FileOptions {
 	storer, ok := log.(roomlog.FileStorer)
 	if !ok {
 		return router.FileOptions{}
 	}
-	space := max(c.WithStorageDefaults(log).FileSpace, 0)
 	prepare := func(ctx context.Context, size int64) error {
 		if size <= comms.MaxFileSize {
 			return nil
@@ -41,7 +25,7 @@ func (c Config) fileOptions(log roomlog.Log, names *accountCache) router.FileOpt
 		// Raising the limit has set this version, but a partial restore can undo that.
 		return roomlog.RequireVersion(ctx, log, roomlog.Version6)
 	}
-	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, MayPost: names.mayPost, Prepare: prepare}
+	return router.FileOptions{Store: storer.Files(), SpoolDir: c.Data, MayPost: names.mayPost, Prepare: prepare}
 }
 
 // mayPost applies the rule by which a shard accepts or rejects a user's message; see router.FileOptions.

@@ -10,7 +10,6 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
-	"positivity-exchange/shard/roomlog/query"
 )
 
 // Rekeyed describes what Rekey has done.
@@ -26,19 +25,15 @@ type Reseal func(stored string, former membership.Secret, secret []byte) (string
 // cluster never accepts the secret of the backup. The cluster keeps its identity and its SSH host key. All operator
 // roles are revoked, because the backup does not show which operators have been removed since it was made.
 func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secret, reseal Reseal) (done Rekeyed, err error) {
-	names := accounts.New()
-	if err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), names); err != nil {
+	names, err := readAccounts(ctx, log)
+	if err != nil {
 		return done, err
 	}
 	var records []roomlog.Record
 	add := func(did string, change comms.ChangeName) error {
-		now := time.Now()
-		fact, err := names.Change(change, now)
+		fact, err := names.Change(change, time.Now())
 		if err == nil && fact.Key != "" {
-			records = append(records, roomlog.Record{
-				Room: accounts.Room, Seq: names.LastApplied().Seq + uint64(len(records)) + 1, Kind: roomlog.KindName, User: comms.OperatorUser, ID: comms.NewSessionID(), Time: now.UnixMilli(),
-				Content: roomlog.NameContent(fact, comms.Act{By: comms.OperatorUser, Device: SystemAccount(), Did: did, Why: "restore from a backup"}),
-			})
+			records = append(records, restoreRecord(names.LastApplied().Seq+uint64(len(records))+1, fact, did))
 		}
 		return err
 	}
@@ -66,6 +61,15 @@ func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secre
 		return done, err
 	}
 	return done, appendAccountRecords(context.WithoutCancel(ctx), log, records)
+}
+
+// restoreRecord returns a record of accounts.Room for a change that a restore makes. did is its text in the audit log.
+func restoreRecord(seq uint64, fact comms.Fact, did string) roomlog.Record {
+	act := comms.Act{By: comms.OperatorUser, Device: SystemAccount(), Did: did, Why: "restore from a backup"}
+	return roomlog.Record{
+		Room: accounts.Room, Seq: seq, Kind: roomlog.KindName, User: comms.OperatorUser, ID: comms.NewSessionID(),
+		Time: time.Now().UnixMilli(), Content: roomlog.NameContent(fact, act),
+	}
 }
 
 // appendAccountRecords stores records of accounts.Room in one transaction, and creates the room if necessary.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 
+	"positivity-exchange/cmd/internal/settings"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
 	"positivity-exchange/router"
@@ -59,13 +60,21 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 	r := &Router{node: m, listener: ln, http: web, hooks: hooks, addr: addr, ready: make(chan struct{})}
 	r.router = router.New(router.Options{
 		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, Listener: ln, TLS: m.tlsState.listener, MachineTLS: m.tlsState.machines,
-		HTTP: web, WebhookListener: hooks, WebhookURL: cfg.WebhookURL, WebURL: cfg.WebURL, Gossip: m.cluster,
+		HTTP: web, WebhookListener: hooks, WebhookURL: cfg.WebhookURL, Gossip: m.cluster,
 		Gone: m.liveness.Gone, Peers: m.peers, Dial: m.tlsState.dial, Keys: m.keys, Names: m.accounts.Directory, ReadNames: m.accounts.read, ReadAudit: m.accounts.readAudit, ReadUserData: m.accounts.readUserData, Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom, Logger: m.logger, Public: cfg.Public, BehindProxy: cfg.BehindProxy,
-		AnonymousRead: cfg.AnonymousRead, Files: cfg.fileOptions(log, m.accounts), Health: m.health, Missing: m.liveness.SilentShards,
+		Files: cfg.fileOptions(log, m.accounts), Health: m.health, Missing: m.liveness.SilentShards,
 		Replicas: cfg.Replicas, ReadRoomsWithRole: m.accounts.readRoomsWithRole, ReadRoomUsage: m.accounts.readRoomUsage,
 		ReadSpace: m.accounts.readSpace, ReleaseOf: m.releaseOf,
 	})
+	m.settings.apply = r.apply
 	return r, nil
+}
+
+// apply passes the cluster settings to the router.
+func (r *Router) apply(v appliedSettings) {
+	r.router.SetSettings(router.Settings{
+		WebURL: v.Text(settings.WebURL), FileSpace: v.Size(settings.FileSpace), AnonymousRead: v.IsOn(settings.AnonymousRead),
+	})
 }
 
 // Ready returns a channel that is closed once the router has joined the cluster and serves clients.

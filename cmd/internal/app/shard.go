@@ -6,11 +6,14 @@ import (
 	"os"
 	"sync"
 
+	"positivity-exchange/cmd/internal/settings"
+	"positivity-exchange/comms/server/ratelimit"
 	"positivity-exchange/membership"
 	"positivity-exchange/router"
 	"positivity-exchange/shard"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/push"
+	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 	"positivity-exchange/shard/searchindex"
@@ -22,6 +25,10 @@ type Shard struct {
 	server  *shard.Server
 	drained chan struct{} // closed when an operator's drain is done
 	ready   chan struct{}
+
+	// The posters in use are derived from these, so that a push server's rate limit outlasts a change of the settings.
+	topics   push.Poster
+	browsers *push.WebPoster
 }
 
 // NewShard binds a shard's addresses. Nothing is served before Run. The nodes of a process may share log, and the
@@ -49,26 +56,44 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 		return nil, err
 	}
 	s := &Shard{node: m, drained: make(chan struct{}), ready: make(chan struct{})}
-	poster := push.NewPoster(cfg.PushHosts)
-	poster.WebURL = cfg.WebURL
-	var webPoster *push.WebPoster
-	if cfg.WebPushURL != "" {
-		webPoster = push.NewWebPoster(cfg.WebPushURL, cfg.WebPushHosts, nil)
-	}
+	s.topics, s.browsers = push.NewPoster(push.Hosts{}), push.NewWebPoster("", push.Hosts{}, nil)
+	m.settings.apply = s.apply
 	s.server = shard.New(shard.Options{
 		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, RestartCommand: cfg.RestartCommand, DoubtsClock: m.doubtsClock,
 		Listener: ln, TLS: m.tlsState.listener, MachineTLS: m.tlsState.machines,
 		Log: log, Gossip: m.cluster,
 		Monitor: m.liveness, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Accounts: m.accounts.Directory,
 		ChangeAccount: m.changeAccount, InviteMember: m.inviteMember, SendPush: m.requestPush, RequestStep: m.requestStep,
-		Push: poster, PushDelay: cmp.Or(cfg.PushDelay, DefaultPushDelay), Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom,
-		Health: m.health, Logger: m.logger, Limits: cfg.limits(),
-		WebPush:   webPoster,
+		Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom,
+		Health: m.health, Logger: m.logger, DescribeSettings: m.describeSettings,
 		Index:     searchindex.Options{Dir: cmp.Or(cfg.Data, os.TempDir()), DiskSpace: sqlitelog.DiskSpace},
 		Ownership: ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},
 		OnDrained: sync.OnceFunc(func() { close(s.drained) }),
 	})
 	return s, nil
+}
+
+// apply passes the cluster settings to the shard.
+func (s *Shard) apply(v appliedSettings) {
+	hosts, _ := push.ParseHosts(v.List(settings.PushHost)) // Normal forms are valid.
+	hosts.Tokens = s.cfg.PushTokens
+	next := shard.Settings{
+		Limits: roomLimits(v.Values), Rooms: v.rooms, IsStale: v.isStale,
+		Push: s.topics.With(hosts, v.Text(settings.WebURL)), PushDelay: v.Duration(settings.PushDelay),
+	}
+	if v.webPushURL != "" {
+		services, _ := push.ParseHosts(v.List(settings.WebPushHost))
+		next.WebPush = s.browsers.With(v.webPushURL, services)
+	}
+	s.server.SetSettings(next)
+}
+
+func roomLimits(v settings.Values) room.Limits {
+	rate := v.Number(settings.RateLimit)
+	return room.Limits{
+		MessageRate: ratelimit.PerSecond(rate, BurstSeconds*rate), PresenceLimit: v.Number(settings.PresenceLimit),
+		Retention: v.Duration(settings.Retention), PrivateRetention: v.Duration(settings.PrivateRetention),
+	}
 }
 
 // Ready returns a channel that is closed once the shard serves clients.
@@ -97,6 +122,7 @@ func (s *Shard) Run(ctx context.Context) error {
 	if err := s.join(ctx, g); err != nil {
 		return err
 	}
+	s.followRoomsFile(ctx)
 	s.cluster.SetState(membership.StateActive)
 	g.Go("rebalance", (&rebalancer{node: s.node}).run)
 	close(s.ready)

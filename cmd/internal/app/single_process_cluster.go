@@ -69,6 +69,7 @@ func newUp(cfg Config, n int, log roomlog.Log, closeLog func() error) (up *Up, e
 		if shardConfig.Name = cfg.upShardName(i); cfg.Machine != nil {
 			shardConfig = cfg.MachineShard(i)
 		}
+		shardConfig.OnSettings = nil // The router reports for the machine.
 		s, err := NewShard(shardConfig, log)
 		if err != nil {
 			return up, err

@@ -17,7 +17,7 @@ func TestJoiningMachineMustAgreeOrInherit(t *testing.T) {
 		{Settings{"retention": "30d"}, agreed, ""},
 		{Settings{"of-a-newer-release": "on"}, agreed, ""},
 		{Settings{"retention": "off"}, agreed, "--retention differs (off here; 30d on m1, m2)"},
-		{Settings{}, split, "--retention cannot be inherited (30d on m1; off on m2, m3)"},
+		{Settings{}, split, ""},
 		{Settings{"retention": "off"}, split, ""},
 		{Settings{"retention": "1d"}, split, "--retention differs (1d here;"},
 	} {

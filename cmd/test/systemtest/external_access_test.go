@@ -157,7 +157,7 @@ var externalActions = map[string][]string{
 		comms.DismissName, comms.NoteAct, comms.NoteFiles, comms.Invite, comms.RevokeInvitation, comms.InviteOperator, comms.InviteExternal,
 		comms.MakeExternal, comms.MakeInternal, comms.SetDoor, comms.SetAccess, comms.SetTeamName, comms.FinishSetup,
 		comms.SetHostKey, comms.ChangeSecret, comms.PinPartition, comms.SetDefaultRooms, comms.SetCallURL, comms.SetException,
-		comms.SetAutoRebalance, comms.SignOnInvited, comms.OfferSignOn, comms.SetSignOnAge,
+		comms.SetAutoRebalance, comms.SignOnInvited, comms.ChangeSettings, comms.OfferSignOn, comms.SetSignOnAge,
 	},
 }
 

@@ -142,6 +142,7 @@ func actionTable() map[string]action {
 
 		comms.SetCallURL:      {callers: operator, audit: describeSettings, setting: (*Directory).changeCallURL},
 		comms.SetDefaultRooms: {callers: operator, audit: describeSettings, setting: (*Directory).changeDefaultRooms},
+		comms.ChangeSettings:  {callers: nobody, audit: describeStoredSettings, setting: (*Directory).changeStoredSettings},
 
 		// Load balancing
 		comms.SetException:     {callers: nobody},

@@ -263,6 +263,7 @@ func TestEveryActionHasItsCredentialRows(t *testing.T) {
 		comms.UnblockName, comms.AppointName, comms.DismissName, comms.NoteAct, comms.NoteFiles, comms.RevokeInvitation, comms.SetDoor,
 		comms.SetAccess, comms.SetTeamName, comms.FinishSetup, comms.PinPartition, comms.SetDefaultRooms, comms.SetCallURL,
 		comms.RetireBot, comms.AdoptBot, comms.SetBotCreators, comms.StampPosts, comms.SetException, comms.SetAutoRebalance,
+		comms.ChangeSettings,
 		comms.MakeExternal, comms.MakeInternal, comms.AcceptInvitation, comms.OfferSignOn, comms.SetSignOnAge,
 		comms.SignOnInvited, // It only registers, with the same kind of device as comms.SignOn.
 		// These credentials belong to the cluster, and no user creates or owns them.

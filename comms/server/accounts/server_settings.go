@@ -71,6 +71,8 @@ type serverSettings struct {
 
 	rebalanceWindow time.Duration // see Directory.RebalanceWindow
 
+	stored StoredSettings // tokens of px config, each with a leading space
+
 	fileLimit       int64 // 0 if it was never chosen
 	botsByOperators bool
 	stampsSince     int64  // see comms.ServerInfo.StampsSince
@@ -107,7 +109,7 @@ func (s serverSettings) String() string {
 	if s.linked != (linkedExpiry{}) {
 		text += " " + s.linked.token()
 	}
-	return strings.TrimSpace(text + s.unknown)
+	return strings.TrimSpace(text + string(s.stored) + s.unknown)
 }
 
 // with returns the settings changed by the tokens in text.
@@ -132,6 +134,8 @@ func (s serverSettings) with(text string) serverSettings {
 			s.callURL, _ = url.QueryUnescape(token[len(tokenCallURL):]) // An invalid template turns calls off.
 		case strings.HasPrefix(token, tokenLinkedExpiry):
 			s.linked = parseLinkedExpiry(token[len(tokenLinkedExpiry):])
+		case strings.HasPrefix(token, tokenSetting), strings.HasPrefix(token, tokenSuspended):
+			s.stored += StoredSettings(" " + token)
 		case isLimit:
 			s.fileLimit = limit
 		case isName:
@@ -272,7 +276,7 @@ func (d *Directory) changeSettings(c comms.ChangeName, now time.Time) (fact comm
 	}
 	asked := serverSettings{}.with(access)
 	hasOtherSetting := asked.unknown != "" || asked.name != "" || asked.defaultRooms != "" || asked.signOn.IsOn() ||
-		asked.rebalanceWindow != 0 || asked.callURL != "" || asked.linked != (linkedExpiry{})
+		asked.rebalanceWindow != 0 || asked.callURL != "" || asked.stored != "" || asked.linked != (linkedExpiry{})
 	isBadSetup := c.Do == comms.FinishSetup && (asked.access == "" || asked.fileLimit != 0)
 	if hasOtherSetting || isBadSetup {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid access setting; see px access --help"}

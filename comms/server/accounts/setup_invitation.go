@@ -100,7 +100,7 @@ func (d *Directory) checkSetupInvitation(now time.Time) error {
 func (d *Directory) mayFinishSetup(user string) bool {
 	e := d.byFoldedName[Fold(user)]
 	s := d.settings()
-	automatic := serverSettings{recovery: true, stampsSince: s.stampsSince, linked: s.linked}
+	automatic := serverSettings{recovery: true, stampsSince: s.stampsSince, linked: s.linked, stored: s.stored}
 	isAutomatic := s == automatic && s != serverSettings{recovery: true}
 	return (d.server == nil || isAutomatic) && e.Name == user && e.Operator && d.isSetupCode(e.invitationHash)
 }

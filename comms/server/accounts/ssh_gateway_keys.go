@@ -19,6 +19,9 @@ func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 	}
 	list.Host, list.Keys = d.sshHostKey, []string{}
 	list.Server = d.serverInfo("")
+	if name == comms.OperatorUser {
+		list.Settings = string(d.settings().stored)
+	}
 	if e := d.byFoldedName[Fold(name)]; e.Name == name {
 		list.Claimed, list.Operator = e.Claimed, e.Operator
 		for _, device := range e.Devices {

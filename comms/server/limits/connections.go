@@ -31,6 +31,8 @@ const (
 // ConnLimiter limits the connections that a process accepts, so that enough file descriptors remain for storage. It also
 // enforces the per-address limits. All listeners of a process share one.
 type ConnLimiter struct {
+	arrivals chan struct{} // see Arrivals
+
 	descriptors int // the process's file descriptor limit
 	limits      connLimits
 	open        atomic.Int64 // currently open connections
@@ -54,13 +56,15 @@ func NewConnLimiter(storageDescriptors int) *ConnLimiter {
 }
 
 func newLimiter(limit, storageDescriptors int) *ConnLimiter {
-	return &ConnLimiter{
-		descriptors: limit, limits: connLimitsFor(limit, storageDescriptors),
+	p := &ConnLimiter{
+		descriptors: limit, limits: connLimitsFor(limit, storageDescriptors), arrivals: make(chan struct{}, 1),
 		addresses: addressLimiter{
-			exempt: Loopback(), faults: &health.Registry{}, logger: slog.New(slog.DiscardHandler),
-			byAddr: map[netip.Addr]*addressUsage{}, quotas: map[quotaKey]*ratelimit.Bucket{},
+			faults: &health.Registry{}, logger: slog.New(slog.DiscardHandler),
+			byAddr: map[netip.Addr]*addressUsage{}, uncounted: map[netip.Addr]int{}, quotas: map[quotaKey]*ratelimit.Bucket{},
 		},
 	}
+	p.SetExempt(Loopback())
+	return p
 }
 
 // connLimitsFor computes the connection limits from a descriptor limit and the number reserved for storage.
@@ -74,8 +78,11 @@ func connLimitsFor(limit, storageDescriptors int) connLimits {
 }
 
 // SetExempt sets the networks that are exempt from per-address limits, such as those of proxies. The default is Loopback.
-// Call it before Accept.
-func (p *ConnLimiter) SetExempt(networks []netip.Prefix) { p.addresses.exempt = networks }
+// It may be called at any time.
+func (p *ConnLimiter) SetExempt(networks []netip.Prefix) { p.addresses.exempt.Store(&networks) }
+
+// Arrivals returns a channel that has a value if a connection has arrived since the last receive.
+func (p *ConnLimiter) Arrivals() <-chan struct{} { return p.arrivals }
 
 // ReportTo sets where rejections of an address are reported. Call it before Accept.
 func (p *ConnLimiter) ReportTo(faults *health.Registry, logger *slog.Logger) {
@@ -90,12 +97,14 @@ func (p *ConnLimiter) ReportTo(faults *health.Registry, logger *slog.Logger) {
 // Accept blocks briefly during a burst of connections.
 func (p *ConnLimiter) Accept(nc net.Conn, l *PreLogin, secure bool, logger *slog.Logger) bool {
 	p.acceptLimiter.wait()
-	if addr := p.CountedAddr(nc.RemoteAddr()); addr.IsValid() {
-		if refusal := p.addresses.admitConnection(addr, time.Now()); refusal != nil {
-			l.rejected.Add(1)
-			reject(nc, *refusal, secure)
-			return false
-		}
+	select {
+	case p.arrivals <- struct{}{}:
+	default:
+	}
+	if refusal := p.admit(nc.RemoteAddr()); refusal != nil {
+		l.rejected.Add(1)
+		reject(nc, *refusal, secure)
+		return false
 	}
 	taken, bounds := p.open.Add(1), p.limits
 	if taken <= bounds.clients {
@@ -125,31 +134,21 @@ func (p *ConnLimiter) Add() { p.open.Add(1) }
 // Move counts an accepted connection toward the address to instead of from. If that address has exceeded its limits,
 // Move returns the reason, and adds one to l.Rejected.
 func (p *ConnLimiter) Move(from, to net.Addr, l *PreLogin) *comms.Error {
-	if addr := p.CountedAddr(to); addr.IsValid() {
-		if refusal := p.addresses.admitConnection(addr, time.Now()); refusal != nil {
-			l.rejected.Add(1)
-			return refusal
-		}
+	if refusal := p.admit(to); refusal != nil {
+		l.rejected.Add(1)
+		return refusal
 	}
-	if addr := p.CountedAddr(from); addr.IsValid() {
-		p.addresses.disconnect(addr)
-	}
+	p.addresses.release(from, false)
 	return nil
 }
 
 // Exempt stops counting an accepted connection toward its address, once it has authenticated as a gateway's. A gateway
 // limits its users itself. The caller must then pass nil to Free.
-func (p *ConnLimiter) Exempt(from net.Addr) {
-	if addr := p.CountedAddr(from); addr.IsValid() {
-		p.addresses.refundConnection(addr)
-	}
-}
+func (p *ConnLimiter) Exempt(from net.Addr) { p.addresses.release(from, true) }
 
 // Free releases the slot of a closed connection whose remote address was from.
 func (p *ConnLimiter) Free(from net.Addr) {
-	if addr := p.CountedAddr(from); addr.IsValid() {
-		p.addresses.disconnect(addr)
-	}
+	p.addresses.release(from, false)
 	if p.open.Add(-1) <= p.limits.clients/2 && p.logged.Load() {
 		p.logged.Store(false)
 	}

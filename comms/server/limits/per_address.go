@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
@@ -41,16 +42,17 @@ func Loopback() []netip.Prefix {
 
 // addressLimiter enforces the per-address limits and the quotas.
 type addressLimiter struct {
-	exempt []netip.Prefix   // networks without limits, because many users connect from them, as through a proxy
-	faults *health.Registry // receives a fault when an address is rejected
+	exempt atomic.Pointer[[]netip.Prefix] // networks without limits, because many users connect from them, as through a proxy
+	faults *health.Registry               // receives a fault when an address is rejected
 	logger *slog.Logger
 
 	mu         contain.Mutex
 	byAddr     map[netip.Addr]*addressUsage
 	quotas     map[quotaKey]*ratelimit.Bucket
-	nextPrune  time.Time   // when unused addresses are next removed
-	lastReport time.Time   // when a rejection was last reported
-	clearFault *time.Timer // clears the fault; nil before the first report
+	uncounted  map[netip.Addr]int // open connections that were exempt when they arrived, by their full address
+	nextPrune  time.Time          // when unused addresses are next removed
+	lastReport time.Time          // when a rejection was last reported
+	clearFault *time.Timer        // clears the fault; nil before the first report
 }
 
 // addressUsage tracks one address. It is guarded by addressLimiter.mu.
@@ -66,16 +68,24 @@ func Address(ip string) net.Addr {
 }
 
 // CountedAddr returns the address under which connections from remote are counted, or the zero Addr if it is exempt.
-// Connections are counted even while limits are disabled, because limits may be enabled before they close.
 func (p *ConnLimiter) CountedAddr(remote net.Addr) netip.Addr {
-	tcp, ok := remote.(*net.TCPAddr)
-	if !ok {
+	addr := ipOf(remote)
+	if slices.ContainsFunc(*p.addresses.exempt.Load(), func(n netip.Prefix) bool { return n.Contains(addr) }) {
 		return netip.Addr{}
 	}
-	addr := tcp.AddrPort().Addr().Unmap().WithZone("")
-	if slices.ContainsFunc(p.addresses.exempt, func(n netip.Prefix) bool { return n.Contains(addr) }) {
-		return netip.Addr{}
+	return groupOf(addr)
+}
+
+// ipOf returns the IP address of a connection, or the zero Addr if it has none.
+func ipOf(remote net.Addr) netip.Addr {
+	if tcp, ok := remote.(*net.TCPAddr); ok {
+		return tcp.AddrPort().Addr().Unmap().WithZone("")
 	}
+	return netip.Addr{}
+}
+
+// groupOf returns the address that represents all addresses of one user.
+func groupOf(addr netip.Addr) netip.Addr {
 	if addr.Is6() {
 		network, _ := addr.Prefix(64) // 64 is a valid IPv6 prefix length
 		addr = network.Addr()
@@ -111,19 +121,37 @@ func (a *addressLimiter) admitConnection(addr netip.Addr, now time.Time) *comms.
 	return nil
 }
 
-// disconnect records that a connection has closed.
-func (a *addressLimiter) disconnect(addr netip.Addr) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.byAddr[addr].open--
+// admit counts a new connection, or returns the error that rejects it.
+func (p *ConnLimiter) admit(remote net.Addr) *comms.Error {
+	a := &p.addresses
+	if addr := p.CountedAddr(remote); addr.IsValid() {
+		return a.admitConnection(addr, time.Now())
+	}
+	if ip := ipOf(remote); ip.IsValid() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.uncounted[ip]++
+	}
+	return nil
 }
 
-// refundConnection reverses admitConnection.
-func (a *addressLimiter) refundConnection(addr netip.Addr) {
+// release reverses admit, even if the exempt networks have changed since. With refunds, the connection does not count
+// toward the rate limit either.
+func (a *addressLimiter) release(remote net.Addr, refunds bool) {
+	ip := ipOf(remote)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.byAddr[addr].open--
-	a.byAddr[addr].connected.Return(&connectRate)
+	switch from := a.byAddr[groupOf(ip)]; {
+	case a.uncounted[ip] > 1:
+		a.uncounted[ip]--
+	case a.uncounted[ip] == 1:
+		delete(a.uncounted, ip)
+	case from != nil:
+		from.open--
+		if refunds {
+			from.connected.Return(&connectRate)
+		}
+	}
 }
 
 // pruneIfDue removes the addresses without connections, and the quotas, whose rate limits have fully recovered. The
@@ -147,7 +175,7 @@ func (a *addressLimiter) reportRejection(addr netip.Addr, refused string) {
 	}
 	a.lastReport = now
 	what := refused + " from " + addr.String() + " are refused, since there were too many"
-	const remedy = "if many users share the address, such as a proxy's, exempt it with --limit-exempt"
+	const remedy = "if many users share the address, such as a proxy's, exempt it with px config set limit-exempt or --limit-exempt"
 	// Logs are persistent and must not contain users' addresses, so only the in-memory fault names the address.
 	a.logger.Warn(refused + " from one address are rejected by the rate limit; run px status within a minute to see the address; " + remedy)
 	a.faults.Set(probeAddresses, comms.Fault{What: what, Remedy: remedy})

@@ -59,7 +59,7 @@ func (l *streamReader) streamTo(nc net.Conn) {
 	s.readers[l] = struct{}{}
 	s.readersMu.Unlock()
 	l.relay.Join(&l.seat) //nolint:errcheck // fails only if the router is stopping
-	if s.ctx.Err() != nil {
+	if s.ctx.Err() != nil || l.lacksRequiredToken() {
 		l.HangUp()
 	}
 	l.waitForClose()
@@ -141,7 +141,12 @@ func (l *streamReader) IsRevoked() bool {
 	if _, valid := names.Webhook(l.user.Key); l.hasToken() && !valid {
 		return true
 	}
-	return names.CheckLogin(l.user.User, l.user.Key) != nil
+	return l.lacksRequiredToken() || names.CheckLogin(l.user.User, l.user.Key) != nil
+}
+
+// lacksRequiredToken reports whether anonymous reading has been turned off since the reader's request.
+func (l *streamReader) lacksRequiredToken() bool {
+	return !l.hasToken() && !l.server.opts.AnonymousRead()
 }
 
 // Posted implements relay.Subscriber.

@@ -130,7 +130,7 @@ func (s *Server) authenticateReader(req *http.Request, room string) (comms.Perso
 			return comms.Person{}, expiredError{err}
 		}
 	}
-	if !s.opts.AnonymousRead || isForwarded(req) || s.isPrivate(req.Context()) {
+	if !s.opts.AnonymousRead() || isForwarded(req) || s.isPrivate(req.Context()) {
 		return comms.Person{}, errTokenRequired
 	}
 	return newGuest(), nil

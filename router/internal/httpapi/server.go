@@ -33,12 +33,12 @@ const (
 	maxResponsesPerAddr = 50 // concurrent buffered responses per client address
 )
 
-// Options configures a Server. All fields except Listener, URL, TLS and AnonymousRead are required.
+// Options configures a Server. All fields except Listener, URL and TLS are required.
 type Options struct {
 	Listener      net.Listener // the Server closes it; nil: only forwarded requests are served
 	URL           string       // public base URL of the port, without a trailing slash
 	TLS           *tls.Config  // nil disables TLS
-	AnonymousRead bool         // /rooms/ROOM serves public rooms without a token
+	AnonymousRead func() bool  // reports whether /rooms/ROOM serves public rooms without a token
 
 	Names           *accounts.Directory
 	RefreshAccounts func(context.Context)    // brings Names up to date
@@ -159,7 +159,7 @@ func (s *Server) logExposure() {
 		return
 	}
 	addr := s.opts.Listener.Addr()
-	if !s.opts.AnonymousRead {
+	if !s.opts.AnonymousRead() {
 		s.opts.Logger.Info("the webhook port serves published pages to anyone; all other requests to read or post require a token", "addr", addr.String())
 		return
 	}
@@ -167,7 +167,7 @@ func (s *Server) logExposure() {
 	if tcp, is := addr.(*net.TCPAddr); is && tcp.IP.IsLoopback() {
 		level = slog.LevelInfo
 	}
-	s.opts.Logger.Log(s.ctx, level, "anyone who reaches the webhook port can read every public room without a token; --anonymous-read off prevents that", "addr", addr.String())
+	s.opts.Logger.Log(s.ctx, level, "anyone who reaches the webhook port can read every public room without a token; px config set anonymous-read off prevents that", "addr", addr.String())
 }
 
 // addOpenConns adjusts the count of open connections and wakes Drain.

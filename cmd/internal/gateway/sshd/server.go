@@ -82,6 +82,11 @@ func New(opts Options) *Server {
 // FollowRouters lets the gateway use the cluster's other routers, until ctx ends; see gateway.Cluster.Follow.
 func (srv *Server) FollowRouters(ctx context.Context, cache string) { srv.cluster.Follow(ctx, cache) }
 
+// FollowLimitExempt calls gateway.Cluster.FollowLimitExempt. It requires Options.LimitExempt.
+func (srv *Server) FollowLimitExempt(ctx context.Context) {
+	srv.cluster.FollowLimitExempt(ctx, srv.connLimits, srv.opts.LimitExempt, nil)
+}
+
 // ServeMetrics serves /metrics until ctx is cancelled. It closes the listener.
 func (srv *Server) ServeMetrics(ctx context.Context, ln net.Listener) {
 	mux := http.NewServeMux()

@@ -89,6 +89,11 @@ func New(opts Options) *Server {
 	return &Server{opts: opts, sessions: gateway.NewSessionLimiter(opts.MaxSessions), connLimits: connLimits, preLogin: limits.NewPreLogin(0)}
 }
 
+// FollowLimitExempt calls gateway.Cluster.FollowLimitExempt.
+func (s *Server) FollowLimitExempt(ctx context.Context, cluster gateway.Cluster) {
+	cluster.FollowLimitExempt(ctx, s.connLimits, s.opts.LimitExempt, s.opts.TrustedProxies)
+}
+
 // Run serves until ctx is cancelled, and returns once all sessions have saved their state. It closes the listener. link
 // is the URL at which px clients log in: Options.URL, if that is set.
 func (s *Server) Run(ctx context.Context, listener net.Listener, link string, cluster gateway.Cluster) error {

@@ -15,7 +15,7 @@ import (
 // the others.
 func TestRealCluster(t *testing.T) {
 	t.Parallel()
-	up, err := app.NewUp(app.Config{Name: "r1", Data: t.TempDir(), Listen: "127.0.0.1:0", HTTP: "127.0.0.1:0", Gossip: "127.0.0.1:0", RateLimit: -1}, 3)
+	up, err := app.NewUp(app.Config{Name: "r1", Data: t.TempDir(), Listen: "127.0.0.1:0", HTTP: "127.0.0.1:0", Gossip: "127.0.0.1:0", Flags: map[string]string{"rate-limit": "off"}}, 3)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func (a *Agent) reportFaults(ctx context.Context, router *app.Router) {
 			gossip = append(gossip, gossipFault(a.Self()))
 		}
 		router.SetFaults("removals", removalFaults(a.roster())...)
-		router.SetFaults("machines", slices.Concat(a.settingFaults(), gossip, a.oldPeerFaults(), a.rivalFaults(), a.clockFaults())...)
+		router.SetFaults("machines", slices.Concat(gossip, a.oldPeerFaults(), a.rivalFaults(), a.clockFaults())...)
 	}
 }
 

@@ -194,7 +194,7 @@ func (a *Agent) awaitStreams(ctx context.Context) (roomlog.Log, error) {
 func (a *Agent) startNodes(log roomlog.Log) (*nodes, error) {
 	state := a.file.State()
 	self, cfg := state.Self(), a.cfg.ForMachine(state)
-	a.publishSettings(cfg.WithStorageDefaults(log).EffectiveSettings(!self.NoStore))
+	cfg.OnSettings = a.publishSettings
 	n := &nodes{done: make(chan struct{})}
 	var run func(context.Context) error
 	if self.NoStore { // A router on each of many machines would only add heartbeats and gossip.

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,36 +13,21 @@ import (
 	"positivity-exchange/resources/testkit/testwait"
 )
 
-func TestSettingsAreInheritedOnlyWhenJoining(t *testing.T) {
+func TestJoiningMachineInheritsAllButRiskySettings(t *testing.T) {
 	t.Parallel()
-	const month = 30 * 24 * time.Hour
 	cfg := configFor(t, t.TempDir())
-	cfg.Retention = month
+	cfg.Flags = map[string]string{"retention": "30d", "rate-limit": "5"}
 	first := startWith(t, cfg, Options{Addr: freeAddr(t), NewCluster: true})
 	second := first.join(t)
-	restart := func(given ...string) {
-		t.Logf("the second machine has stopped: %v", second.stop())
-		cfg := configFor(t, second.cfg.Data)
-		cfg.GivenFlags = given
-		second = startWith(t, cfg, Options{})
+	t.Logf("the second machine has stopped: %v", second.stop())
+	second = startWith(t, configFor(t, second.cfg.Data), Options{})
+	if got, want := second.file.State().Settings, (machine.Settings{"rate-limit": "5"}); !maps.Equal(got, want) {
+		t.Errorf("the second machine has saved %v, want %v", got, want)
 	}
-	restart()
-	if second.cfg.Retention != month {
-		t.Errorf("the second machine has retention %v, want %v", second.cfg.Retention, month)
-	}
-	if faults := first.settingFaults(); len(faults) > 0 {
-		t.Errorf("got faults %v", faults)
-	}
-
-	restart("retention")
-	restart()
-	testwait.Until(t, "both machines report the disagreement", func() bool {
-		return len(first.settingFaults()) == 1 && len(second.settingFaults()) == 1
+	testwait.Until(t, "the first machine has the second's report", func() bool {
+		reported := first.clusterSettings()[second.Self().Name]
+		return reported["rate-limit"] == "5" && reported["retention"] == "off"
 	})
-	restart()
-	if second.cfg.Retention != 0 {
-		t.Errorf("the second machine has taken over retention %v", second.cfg.Retention)
-	}
 }
 
 func TestConflictingSettingsRejectAJoin(t *testing.T) {
@@ -49,8 +35,8 @@ func TestConflictingSettingsRejectAJoin(t *testing.T) {
 	first := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t), NewCluster: true})
 	<-first.Ready()
 	for want, joining := range map[string]app.Config{
-		"--retention differs (1h here; off on":     {Retention: time.Hour},
-		"--file-space differs (off here; 1GB on":   {FileSpace: -1},
+		"--retention differs (1h here; off on":     {Flags: map[string]string{"retention": "1h"}},
+		"--file-space differs (off here; 1GB on":   {Flags: map[string]string{"file-space": "off"}},
 		"--tls-cert differs (set here; not set on": {TLS: app.TLS{Cert: "cert.pem", Key: "key.pem"}},
 		"must also serve TLS":                      {TLS: app.TLS{CA: "ca.pem"}},
 	} {
@@ -67,36 +53,36 @@ func TestConflictingSettingsRejectAJoin(t *testing.T) {
 
 func TestSettingsNeverFallBackSilently(t *testing.T) {
 	t.Parallel()
-	const missing, off, day = -1, 0, 24 * time.Hour
+	const missing = ""
 	for name, test := range map[string]struct {
 		inherited machine.Settings
-		flags     []time.Duration // --retention at each start
-		want      time.Duration
+		flags     []string // --rate-limit at each start
+		want      string
 		warns     bool // at the last start
 	}{
-		"repeated":      {machine.Settings{"retention": "30d"}, []time.Duration{30 * day, missing}, 30 * day, false},
-		"changed":       {machine.Settings{"retention": "30d"}, []time.Duration{missing, day, missing}, day, false},
-		"turned off":    {machine.Settings{"retention": "30d"}, []time.Duration{off, missing}, off, false},
-		"not inherited": {nil, []time.Duration{day, missing}, off, true},
-		"never set":     {nil, []time.Duration{missing, missing}, off, false},
+		"repeated":      {machine.Settings{"rate-limit": "30"}, []string{"30", missing}, "30", false},
+		"changed":       {machine.Settings{"rate-limit": "30"}, []string{missing, "1", missing}, "1", false},
+		"turned off":    {machine.Settings{"rate-limit": "30"}, []string{"off", missing}, "off", false},
+		"not inherited": {nil, []string{"1", missing}, "50", true},
+		"never set":     {nil, []string{missing, missing}, "50", false},
 	} {
 		dir := t.TempDir()
 		must(t, machine.State{Name: "m1", Roster: machine.NewRoster("m1", "127.0.0.1:1"), Settings: test.inherited}.Save(dir))
-		var got time.Duration
+		var got string
 		var warned bool
 		for _, flag := range test.flags {
 			cfg, log := loggedConfig(dir)
 			if flag != missing {
-				cfg.Retention, cfg.GivenFlags = flag, []string{"retention"}
+				cfg.Flags = map[string]string{"rate-limit": flag}
 			}
 			state, err := machine.Load(dir)
 			must(t, err)
 			a := &Agent{cfg: cfg, logger: cfg.Logger, file: machine.NewFile(dir, *state)}
 			must(t, a.inheritSettings())
-			got, warned = a.cfg.Retention, log.has("--retention was set at the last start")
+			got, warned = (*a.settings.Load())["rate-limit"], log.has("--rate-limit was set at the last start")
 		}
 		if got != test.want || warned != test.warns {
-			t.Errorf("%s: got retention %v and warning %t, want %v and %t", name, got, warned, test.want, test.warns)
+			t.Errorf("%s: got %s and warning %t, want %s and %t", name, got, warned, test.want, test.warns)
 		}
 	}
 }
