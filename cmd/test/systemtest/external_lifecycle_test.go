@@ -355,19 +355,19 @@ func TestLongUnrequestedClaimMakesOnlyNewAccountsExternal(t *testing.T) {
 		"--oidc-client-secret-file", p.secretFile, "--oidc-allow", "any", "--oidc-operator", "groups=admins",
 		"--oidc-external", "groups=contractors",
 	}
-	signIn := func(subject, user string, wantExternal bool) {
+	signIn := func(subject, user string, wantExternal, wantOperator bool) {
 		t.Helper()
 		browser := p.newBrowser()
 		if browser.signIn(p.web, subject) != signedIn {
 			browser.finish(p.web, user, "")
 		}
 		list, err := team.olga.People(testContext(t), comms.ListPeople{Users: []string{user}})
-		if err != nil || len(list.People) != 1 || list.People[0].External != wantExternal || list.People[0].Operator == wantExternal {
-			t.Fatalf("got %+v, %v; want %s to be external: %t, and otherwise an operator", list, err, user, wantExternal)
+		if err != nil || len(list.People) != 1 || list.People[0].External != wantExternal || list.People[0].Operator != wantOperator {
+			t.Fatalf("got %+v, %v; want %s to be external: %t, and an operator: %t", list, err, user, wantExternal, wantOperator)
 		}
 	}
 	gateway := startWeb(t, team.dir, team.addr(), flags...)
-	signIn("1", "bob", false)
+	signIn("1", "bob", false, true)
 	gateway.kill()
 
 	flags = append(flags, "--oidc-scopes", "openid profile email")
@@ -376,9 +376,9 @@ func TestLongUnrequestedClaimMakesOnlyNewAccountsExternal(t *testing.T) {
 		t.Errorf("--check-config printed %q, want the reason for external accounts", errs)
 	}
 	startWeb(t, team.dir, team.addr(), flags...)
-	signIn("1", "bob", false)
-	signIn("2", "eve", true)
-	signIn("2", "eve", true)
+	signIn("1", "bob", false, false) // A claim that px has not received keeps no role.
+	signIn("2", "eve", true, false)
+	signIn("2", "eve", true, false)
 }
 
 func TestLongExternalSingleSignOn(t *testing.T) {
