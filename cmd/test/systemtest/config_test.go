@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -209,7 +210,7 @@ func TestLongConfigAppliesOnThreeMachines(t *testing.T) {
 			awaitLog(t, running[i], "name=retention value=20d")
 			awaitLog(t, running[i], "name=file-space value=7MB")
 			t.Logf("machine %d has applied the settings after %v", i+1, time.Since(stored))
-			h.await(" of 7", "status")
+			h.await(`"file_space":7340032`, "status", "--json")
 			h.await("20 days", "room", "general")
 		}
 	}
@@ -261,11 +262,8 @@ func TestLongUpgradeAndRollbackKeepFlags(t *testing.T) {
 	}
 	p.addUsers()
 	await(t, "both shards", func() bool { return ownerOf(t, s.router, "general") == "s2" })
-	onFirstShard := "room"
-	for ownerOf(t, s.router, onFirstShard) != "s1" {
-		onFirstShard += "x"
-	}
-	s.eventually("create "+onFirstShard, "")
+	builtIn := []string{"introductions", "good-news", "thanks", "help", "random", "go", "rust"}
+	onFirstShard := builtIn[slices.IndexFunc(builtIn, func(room string) bool { return ownerOf(t, s.router, room) == "s1" })]
 	check := func() {
 		await(t, "each shard's own retention", func() bool {
 			isPlaced := ownerOf(t, s.router, "general") == "s2" && ownerOf(t, s.router, onFirstShard) == "s1"
@@ -326,14 +324,14 @@ func TestLongInheritedRetentionNeedsItsFlag(t *testing.T) {
 	for _, i := range []int{1, 0, 2} {
 		replace(i, "")
 		awaitRetention(hosts[1], true)
-		hosts[i].await(" of 7", "status")
+		hosts[i].await(`"file_space":7340032`, "status", "--json")
 	}
 	if status := hosts[1].px("status"); strings.Contains(status, "disagree") {
 		t.Errorf("after the upgrade: %s", status)
 	}
 	replace(2, old)
 	awaitRetention(hosts[2], true)
-	hosts[2].await(" of 7", "status")
+	hosts[2].await(`"file_space":7340032`, "status", "--json")
 	replace(2, "")
 
 	flags[0] = nil
