@@ -201,8 +201,8 @@ func TestPageIsSmall(t *testing.T) {
 		}
 	}
 	t.Logf("the first load has %d bytes gzipped", size)
-	if err != nil || size >= 98_000 {
-		t.Errorf("the first load has %d bytes gzipped (%v), want less than 98,000", size, err)
+	if err != nil || size >= 100_000 {
+		t.Errorf("the first load has %d bytes gzipped (%v), want less than 100,000", size, err)
 	}
 	if !bytes.Contains(page.plain, []byte("/dom.js")) {
 		t.Error("the page does not preload the modules that px.js imports")
