@@ -164,7 +164,7 @@ func (s State) forgetTexts(former map[string]bool) State {
 	}
 	isFormer := func(typed string) bool { return former[syntax.TypedText(typed)] }
 	for _, r := range s.Rooms {
-		s = s.Update(r.Name, func(r *Room) { r.Draft = r.Draft.Without(isFormer, isEditCommand) })
+		s = s.Update(r.Name, func(r *Room) { r.Draft = r.Draft.Without(isFormer, withoutEditedText) })
 	}
 	for text := range former {
 		if strings.Contains(text, s.Killed) {
@@ -174,8 +174,13 @@ func (s State) forgetTexts(former map[string]bool) State {
 	return s.filterInputs(func(line SentLine) bool { return !isFormer(line.Text) })
 }
 
-// isEditCommand reports whether an input line is an /edit command, which holds a copy of a message.
-func isEditCommand(typed string) bool {
+// withoutEditedText removes the copy of a message from an /edit command, and returns any other line unchanged. The
+// command stays, or whatever the user types next would be posted as a new message.
+func withoutEditedText(typed string) string {
 	line, _ := syntax.Parse(typed)
-	return line.Command == "edit"
+	if line.Command != "edit" {
+		return typed
+	}
+	_, text := syntax.CutNumber(line.Args)
+	return "/edit " + strings.TrimSuffix(line.Args, text)
 }

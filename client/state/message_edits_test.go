@@ -255,9 +255,9 @@ func TestPossiblyDeletedMessagesAreDropped(t *testing.T) {
 // A draft /edit command contains the message's old text.
 func TestEditDraftForgetsChangedText(t *testing.T) {
 	s := stateInRoom("go").Apply(textMessage("go", "ada", "a password", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("tea?") })
-	for typed, want := range map[string]string{"/edit #1 a password": "tea?", "/edit #1 a word": "/edit #1 a word", "a password": "a password"} {
+	for typed, want := range map[string]string{"/edit #1 a password": "/edit #1 ", "/edit #1 a word": "/edit #1 a word", "a password": "a password"} {
 		draft := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(typed) }).Apply(changeRecord("ada", comms.DeletionOf(1), 2)).Current().Draft
-		if got := draft.String(); got != want || want == "tea?" && draft.Undo().String() != want {
+		if got := draft.String(); got != want || draft.Aside() != "tea?" || draft.Undo().String() != "tea?" {
 			t.Errorf("%s becomes %q, want %q; undo makes it %q", typed, got, want, draft.Undo().String())
 		}
 	}

@@ -36,8 +36,8 @@ func (p Parsed) names() []string {
 	words := strings.Fields(quoted.ReplaceAllString(args, `""`))
 	count, isListed := map[string]int{
 		"search": 0, "find": 0, "files": 0, "people": 0, "help": 0,
-		"profile": 1, "section": 1, "set": 1,
-		"admin": 2, "bot": 2, "device": 2,
+		"section": 1, "set": 1,
+		"admin": 2, "bot": 2, "device": 2, "profile": 2,
 	}[p.Command]
 	switch row := p.Row(); {
 	case isListed:

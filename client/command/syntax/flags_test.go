@@ -21,6 +21,7 @@ func TestFlagsAreNoNames(t *testing.T) {
 		"/share #4 --room tea":          "use /share ",
 		"/section --delete":             "use /section ",
 		"/bot create --name helper":     "use /bot ",
+		"/profile name --help":          "use /profile ",
 		"/archive --yes":                "use /archive (",
 
 		"--force is dangerous":         "",

@@ -24,9 +24,9 @@ func (in Input) Recall(history []string, by int) Input {
 }
 
 // Without removes from the editor the text of sent messages that are now obsolete, such as deleted ones. If isObsolete
-// reports true for the current text, that text is removed only if it is a recalled history entry or isCopy reports true
-// for it, so new text that the user is writing is kept. All undo steps are dropped if any of them is obsolete.
-func (in Input) Without(isObsolete, isCopy func(text string) bool) Input {
+// reports true for the current text, a recalled history entry is removed, and any other text is replaced with the result
+// of clean, which keeps new text that the user is writing. All undo steps are dropped if any of them is obsolete.
+func (in Input) Without(isObsolete func(text string) bool, clean func(text string) string) Input {
 	if slices.ContainsFunc(in.undo, func(e undoStep) bool { return isObsolete(e.text) }) {
 		in.undo = nil
 	}
@@ -34,8 +34,8 @@ func (in Input) Without(isObsolete, isCopy func(text string) bool) Input {
 	case !isObsolete(in.text):
 	case in.Recalling():
 		return NewInput(in.draft)
-	case isCopy(in.text):
-		return NewInput(in.aside)
+	case clean(in.text) != in.text:
+		return NewInput(in.aside).Command(clean(in.text))
 	}
 	return in
 }
