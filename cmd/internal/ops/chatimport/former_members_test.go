@@ -55,6 +55,9 @@ func TestLaterImportAsksAboutFormerMembers(t *testing.T) {
 		if got := strings.Join(asked, " "); got != c.questions {
 			t.Errorf("%s: got the questions %q, want %q", name, got, c.questions)
 		}
+		if strings.Contains(strings.Join(s.Lines(), "\n"), "new owner: bob of hr~") != strings.Contains(c.stored, "bob=owner") {
+			t.Errorf("%s: the summary must name a new owner: %q", name, s.Lines())
+		}
 		stored := dump(t, log)
 		if !strings.Contains(stored, c.stored) || strings.Contains(stored, "salaries") != (c.questions == "") {
 			t.Errorf("%s: want %q in:\n%s", name, c.stored, stored)

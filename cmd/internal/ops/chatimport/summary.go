@@ -104,6 +104,7 @@ type Summary struct {
 	Merged          []string `json:"merged_accounts,omitempty"`
 	Blocks          []string `json:"blocked_existing_accounts,omitempty"`
 	Removals        []string `json:"removed_members,omitempty"` // each as "USER from ROOM"
+	NewOwners       []string `json:"new_owners,omitempty"`      // each as "USER of ROOM", whose owners are all removed
 	PublicRooms     int      `json:"new_public_rooms"`
 	PrivateRooms    int      `json:"new_private_rooms"`         // including direct conversations
 	UsedRooms       []string `json:"existing_rooms,omitempty"`  // public rooms that get their first imported messages
@@ -137,6 +138,9 @@ func (i *Import) summary() *Summary {
 		s.add(r.counts)
 		for _, name := range r.removed {
 			s.Removals = append(s.Removals, name+" from "+r.name)
+		}
+		for _, name := range r.promoted {
+			s.NewOwners = append(s.NewOwners, name+" of "+r.name)
 		}
 		if !r.skipped && !r.isRecorded && r.channel.Access != source.Direct {
 			s.noteRename("channel", r.channel.Name, r.line.Name)
@@ -212,6 +216,9 @@ func (s *Summary) Lines() (lines []string) {
 	}
 	for _, removal := range s.Removals {
 		add("removed: %s", removal)
+	}
+	for _, owner := range s.NewOwners {
+		add("new owner: %s", owner)
 	}
 	add("new rooms: %d public, %d private or direct", s.PublicRooms, s.PrivateRooms)
 	if s.UndecidedRooms > 0 {
