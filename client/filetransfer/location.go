@@ -56,6 +56,9 @@ func withoutLocation(file []byte) []byte {
 		return cleanPNG(file)
 	case bytes.HasPrefix(file, []byte(jpegStart)), pictureStart.Match(span(file, 0, 12)):
 		clearMetadata(file, outsidePixels(file)...)
+		if slices.Contains(tiffHeaders(), string(span(file, 0, 4))) {
+			clearIPTC(file)
+		}
 	}
 	return file
 }
@@ -131,7 +134,7 @@ func videoMetadata(file []byte) (boxes [][]byte) {
 func clearMetadata(file []byte, parts ...extent) {
 	for _, part := range parts {
 		b := file[part.start:part.end]
-		for _, tiffHeader := range []string{"II*\x00", "MM\x00*"} { // Exif, in either byte order
+		for _, tiffHeader := range tiffHeaders() { // Exif
 			for at := range occurrences(b, tiffHeader) {
 				clearGPS(file[part.start+at:]) // Its directories may follow the pixels.
 			}
@@ -143,10 +146,9 @@ func clearMetadata(file []byte, parts ...extent) {
 
 func clearSegmentsAndBoxes(b []byte) {
 	// A JPEG segment begins with a marker, and a length that includes itself. IPTC has the names of places.
-	const iptc = "Photoshop 3.0\x00"
-	for at := range occurrences(b, iptc) {
+	for at := range occurrences(b, "Photoshop 3.0\x00") {
 		if string(span(b, at-4, 2)) == "\xff\xed" {
-			clear(span(b, at+int64(len(iptc)), number(b, at-2, 2, false)-2-int64(len(iptc))))
+			clear(span(b, at, number(b, at-2, 2, false)-2))
 		}
 	}
 	for at := range occurrences(b, "jumb") { // Each segment of a manifest repeats the header of its box.
@@ -231,6 +233,17 @@ func clearGPS(t tiff) {
 		}
 	}
 	clear(span(t, directory, 2+count*entrySize))
+}
+
+// clearIPTC empties the entries of a TIFF file that have IPTC's names of places.
+func clearIPTC(t tiff) {
+	const iptcTag, photoshopTag = 33723, 34377
+	for _, tag := range []int64{iptcTag, photoshopTag} {
+		entry, ok := t.find(t.long(4), tag)
+		if size := t.typeSize(entry) * t.long(entry+4); ok && size > 4 {
+			clear(span(t, t.long(entry+8), size))
+		}
+	}
 }
 
 // cleanPNG returns a cleaned copy of a PNG file. Its chunks have checksums, and may hold metadata in compressed form.

@@ -118,6 +118,9 @@ const (
 	maxEntries = 256
 )
 
+// tiffHeaders returns the start of a TIFF structure in either byte order.
+func tiffHeaders() []string { return []string{"II*\x00", "MM\x00*"} }
+
 func (t tiff) number(at, size int64) int64 { return number(t, at, size, t[0] == 'I') }
 func (t tiff) short(at int64) int64        { return t.number(at, 2) }
 func (t tiff) long(at int64) int64         { return t.number(at, 4) }

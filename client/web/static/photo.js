@@ -23,6 +23,7 @@ export async function withoutLocation(file) {
 	const bytes = await bytesOf(file)
 	if (head.startsWith('\x89PNG')) return new Blob(cleanPNG(bytes))
 	if (pictureSignature.test(head)) clearMetadata(bytes, outsidePixels(bytes))
+	if (/^(II\*\0|MM\0\*)/.test(head)) clearIPTC(new Tiff(bytes))
 	return new Blob([bytes])
 }
 
@@ -76,8 +77,8 @@ function clearMetadata(file, parts = [{start: 0, end: file.length}]) {
 function clearSegmentsAndBoxes(bytes, text) {
 	// A JPEG segment begins with a marker, and a length that includes itself. IPTC has the names of places. Each segment
 	// of a manifest repeats the header of its box.
-	for (const {index, 0: match} of text.matchAll(/\xff\xed..Photoshop 3\.0\0|\xff\xeb..(?=JP.{10}jumb)/gs)) {
-		if (bytes[index]) bytes.fill(0, index + match.length, index + 2 + number(bytes, index + 2, 2))
+	for (const {index} of text.matchAll(/\xff\xed..Photoshop 3\.0\0|\xff\xeb..JP.{10}jumb/gs)) {
+		if (bytes[index]) bytes.fill(0, index + 4, index + 2 + number(bytes, index + 2, 2))
 	}
 	// A box begins with its size and its type, and becomes padding. MP4 has coordinates as numbers in the box "loci".
 	// eslint-disable-next-line no-control-regex -- The UUID of C2PA is binary.
@@ -126,6 +127,17 @@ function clearGPS(tiff) {
 		if (size > 4 && size < 4096) tiff.bytes.fill(0, at, at + size) // Smaller values are in the entry.
 	}
 	tiff.bytes.fill(0, directory, end)
+}
+
+/** @param {Tiff} tiff is a file, whose entries with IPTC's names of places are emptied */
+function clearIPTC(tiff) {
+	const [iptcTag, photoshopTag] = [33723, 34377]
+	for (const tag of [iptcTag, photoshopTag]) {
+		const entry = tiff.find(tiff.number(4), tag)
+		const size = tiff.typeSize(entry) * tiff.number(entry + 4)
+		const at = tiff.number(entry + 8)
+		if (entry && size > 4) tiff.bytes.fill(0, at, at + size)
+	}
 }
 
 /**

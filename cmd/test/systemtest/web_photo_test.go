@@ -131,6 +131,8 @@ func TestLongWebPhotosLoseTheirLocation(t *testing.T) {
 		"signed HEIC": {slices.Concat(mp4Box("ftyp", "heic"), manifestBox, mp4Box("meta", "hdlr pict")), false},
 		"signed, dark WebP": {slices.Concat([]byte("RIFF\x00\x00\x00\x00WEBP"), riffChunk("ALPH", darkPixels),
 			riffChunk("C2PA", string(manifest))), false},
+		"TIFF with IPTC": {[]byte("MM\x00*\x00\x00\x00\x08\x00\x01" + // one entry, which has 8 bytes at offset 26
+			"\x83\xbb\x00\x07\x00\x00\x00\x08\x00\x00\x00\x1a\x00\x00\x00\x00LATITUDE"), false},
 		"dark TIFF":                   {darkTIFF(), false},
 		"dark JPEG":                   {slices.Concat(photo[:len(photo)-2], []byte(darkPixels+"\xff\xd9\xa9xyz+48.8577+002.2950/")), false},
 		"JPEG with many TIFF headers": {slices.Concat(plainJPEG.Bytes(), bytes.Repeat([]byte("II*\x00\x08\x00\x00\x00"), 8192), big), false},
