@@ -248,7 +248,7 @@ type Renew struct{}
 // StatusReport.
 type Status struct {
 	Focus *Focus `json:"focus,omitempty"` // requests and filters load statistics; if nil, the response has no Activity
-	Rooms bool   `json:"rooms,omitempty"` // nodes only: requests StatusReport.Rooms from a shard
+	Rooms bool   `json:"rooms,omitempty"` // nodes only: requests StatusReport.Rooms and Settings from a shard
 }
 
 // Drain asks a shard to hand off all its partitions and leave the cluster. Only operators may send it. The shard

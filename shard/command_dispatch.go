@@ -156,14 +156,16 @@ func (req request) status(c comms.Status) {
 		req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard reports its status only to cluster nodes; send this command to a router"})
 		return
 	}
-	report := s.server.Status()
+	report, isJoining := s.server.Status(), c.Rooms && s.role == comms.AsMember
 	if c.Focus != nil {
 		report.Activity = s.server.activityReport(*c.Focus)
-	} else if describe := s.server.opts.DescribeSettings; describe != nil && s.role == comms.AsOperator {
+	} else if describe := s.server.opts.DescribeSettings; describe != nil && (s.role == comms.AsOperator || isJoining) {
 		report.Settings = describe(s.ctx)
 	}
-	if c.Rooms && s.role == comms.AsMember {
-		report.Rooms = s.server.opts.Rooms
+	if isJoining {
+		for partition := range membership.Partitions {
+			report.Rooms = append(report.Rooms, s.server.fileRoomsOf(partition)...)
+		}
 	}
 	req.reply(report)
 }

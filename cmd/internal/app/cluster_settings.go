@@ -40,7 +40,7 @@ type nodeSettings struct {
 	cluster settings.Cluster
 	applied appliedSettings
 	faults  []comms.Fault
-	rooms   []comms.Room // set by followRoomsFile
+	rooms   []comms.Room // set by catchUpOnSettings
 }
 
 // settingsInputs is the state of the accounts from which the settings were resolved.
@@ -169,7 +169,8 @@ func (m *node) applySettings() {
 	if now.IsOn(settings.WebPush) {
 		now.webPushURL = s.cluster.WebPushURL(s.self)
 	}
-	if maps.Equal(now.Values, before.Values) && now.webPushURL == before.webPushURL && now.isStale == before.isStale {
+	if maps.Equal(now.Values, before.Values) && now.webPushURL == before.webPushURL && now.isStale == before.isStale &&
+		len(now.rooms) == len(before.rooms) { // The rooms are set only once.
 		return
 	}
 	s.applied = now

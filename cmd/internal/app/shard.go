@@ -122,7 +122,6 @@ func (s *Shard) Run(ctx context.Context) error {
 	if err := s.join(ctx, g); err != nil {
 		return err
 	}
-	s.followRoomsFile(ctx)
 	s.cluster.SetState(membership.StateActive)
 	g.Go("rebalance", (&rebalancer{node: s.node}).run)
 	close(s.ready)

@@ -174,7 +174,7 @@ func settingCases(t *testing.T, pushHost string) []settingCase {
 		}},
 		{"web-push-host", pushHost, func(p *settingsProbe) bool { return strings.Contains(p.rejectsSubscription(pushHost), "key") }},
 		{"web-url", "https://chat.example.org", func(p *settingsProbe) bool { return p.status().Web == "https://chat.example.org" }},
-		{"rooms", file(`[{"name": "general", "description": "Chat"}]`), nil},
+		{"rooms", file(`[{"name": "general", "description": "Chat"}, {"name": "unused", "description": "Empty"}]`), nil},
 		{"push-token-file", file("http://" + pushHost + " tk_a"), nil},
 		{"limit-exempt", "off", (*settingsProbe).limitsLocalhost},
 	}
@@ -239,8 +239,8 @@ func testAddedNodes(t *testing.T, stores bool) {
 		if !stores && (p.keeps("general") != 0 || p.readsAnonymously()) {
 			t.Error("a risky flag has spread to an added node")
 		}
-		if rooms := p.expect("rooms", 0, "general"); !stores && strings.Contains(rooms, "rust") {
-			t.Errorf("the added nodes have added built-in rooms: %s", rooms)
+		if rooms := p.expect("rooms", 0, "general"); !stores && (strings.Contains(rooms, "rust") || !strings.Contains(rooms, "unused")) {
+			t.Errorf("the added nodes have changed the list of rooms: %s", rooms)
 		}
 		if faults := fmt.Sprint(p.status().Faults); stores && strings.Contains(faults, " --retention") {
 			t.Errorf("got the faults %s", faults)
@@ -256,5 +256,16 @@ func testAddedNodes(t *testing.T, stores bool) {
 	<-firstShard.exited
 	<-firstRouter.exited
 	await(t, "only the added nodes", func() bool { return len(p.status().Members) == 2 })
+	check("no running node has the")
+
+	// These nodes have never seen the flags.
+	startShard(t, p.dir, "s3")
+	secondRouter := p.router
+	p.startRouter()
+	p.eventually("drain s2", "")
+	secondRouter.signal(syscall.SIGTERM)
+	<-added.exited
+	<-secondRouter.exited
+	await(t, "only the newest nodes", func() bool { return len(p.status().Members) == 2 })
 	check("no running node has the")
 }
