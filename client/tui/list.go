@@ -46,7 +46,7 @@ func (a *app) listKeys() []listKey {
 	}
 	return []listKey{
 		{"Enter", "edits", a.editScheduled},
-		{"Ctrl-O", "sends now", func(row state.ListRow) { a.chat.Run("/schedule send "+row.ID, a) }},
+		{"Ctrl-T", "sends now", func(row state.ListRow) { a.chat.Run("/schedule send "+row.ID, a) }},
 		{"Ctrl-X", "cancels", func(row state.ListRow) { a.chat.Run("/schedule cancel "+row.ID, a) }},
 	}
 }

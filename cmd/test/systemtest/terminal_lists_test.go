@@ -38,14 +38,14 @@ func TestListsInTerminal(t *testing.T) {
 	w.keys("Down", "Down", "C-x")
 	w.seeText("2 scheduled messages")
 	seeNo("pears")
-	w.keys("C-x", "C-o") // The selected row is gone, so these do nothing.
+	w.keys("C-x", "C-t") // The selected row is gone, so these do nothing.
 	w.typeText("plu")
 	seeNo("apples")
 	w.keys("Enter")
 	w.seeText("Replace the text of scheduled message")
 	w.line(" and figs")
 	w.seeText(".  plums and figs")
-	w.keys("Down", "Down", "C-o")
+	w.keys("Down", "Down", "C-t")
 	w.seeText("plums and figs ✓")
 	w.seeText("1 scheduled message")
 	w.seeText(".  apples")
