@@ -146,7 +146,7 @@ func (q *uploadQuotas) checkSpace(limit, size int64) error {
 	switch u := q.usage; {
 	case u.Bytes+added > limit:
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf(
-			"the server's file space of %s is full; delete old files, or ask an operator to raise --file-space", comms.FormatSize(limit))}
+			"the server's file space of %s is full; delete old files, or ask an operator to raise the file-space setting", comms.FormatSize(limit))}
 	case u.DiskSize > 0 && u.DiskFree < u.DiskSize/100*minFreeDisk+uint64(added):
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf(
 			"the server accepts no files while less than %d%% of its disk is free; ask an operator to free some space", minFreeDisk)}

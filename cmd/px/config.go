@@ -30,7 +30,7 @@ const configHelp = `Without a command, px config lists each cluster setting with
   flags  the value of each node's flag for the setting, by node`
 
 const configChangeHelp = "A change that shortens a retention period requires access to the storage. " +
-	"It prints how much it will delete, and prompts for confirmation. " + requiresSecret
+	"It prints how much it will delete, and prompts for confirmation if the input is a terminal. " + requiresSecret
 
 func configCommand() *cli.Command {
 	flags := func() []cli.Flag {
@@ -176,7 +176,8 @@ func setSetting(c *cli.Context) error {
 		return err
 	}
 	if old := cluster.OldNodes(); len(old) > 0 {
-		const format = "cannot store a setting, because the older release on %s would ignore it; upgrade all nodes first"
+		const format = "cannot store a setting, because the older release on %s would ignore it; " +
+			"upgrade all nodes first, or remove a stored value with px config reset"
 		return fmt.Errorf(format, strings.Join(old, ", "))
 	}
 	if s.Name == settings.WebPush && value == settings.On && cluster.WebPushURL(settings.Node{}) == "" {

@@ -91,7 +91,7 @@ func (c Cluster) lostFlag(s Setting) []comms.Fault {
 		}
 		return []comms.Fault{{
 			What:   fmt.Sprintf("no running node has the --%s that %s", s.Name, origin),
-			Remedy: fmt.Sprintf("to keep the setting, %s; to drop it, run px config reset %s", keep, s.Name),
+			Remedy: fmt.Sprintf("if you still want the setting, %s; otherwise, run px config reset %s", keep, s.Name),
 		}}
 	}
 	return nil
