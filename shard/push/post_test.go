@@ -81,7 +81,7 @@ func TestPostSendsOneRequestToAllowedHost(t *testing.T) {
 		{allowed, "/secret", "403"},
 		{allowed, "/elsewhere", "307"},
 		{Hosts{allowed: onlyName}, "/topic", "private address"},
-		{Hosts{}, "/topic", "an operator can allow it"},
+		{Hosts{}, "/topic", "an operator can add it"},
 	} {
 		got = nil
 		err := NewPoster(c.hosts).Post(t.Context(), server.URL+c.topic, "ada: é\r\nX: 1")

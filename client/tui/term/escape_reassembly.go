@@ -48,7 +48,7 @@ var (
 	// knownStart matches input that starts with a sequence that terminals send, and incompleteStart input that may
 	// become one. Both are narrow, because text that is typed after Esc, such as "[x]" or "OK", must stay text. For
 	// the same reason, no text may follow a sequence of two characters, as in "[Draft]" or "OAuth".
-	knownStart      = regexp.MustCompile(`^\x1b(?:(?:\[[A-DFHIOZ]|O[A-DFHP-S])(?:$|\x1b)|` +
+	knownStart = regexp.MustCompile(`^\x1b(?:(?:\[[A-DFHIOZ]|O[A-DFHP-S])(?:$|\x1b)|` +
 		`\[(?:\d\d?[$^@]|\[[A-E]|[<?>]?\d[\d:;]*\$?[A-FHMP-Scmtuy~_])|\]\d+;rgb)`)
 	incompleteStart = regexp.MustCompile(`^\x1b(?:\[(?:\[|[<?>]?[\d:;]*|\?[\d;]*\$)|O|\](?:\d+(?:;(?:rg?)?)?)?)$`)
 )

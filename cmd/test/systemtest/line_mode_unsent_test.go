@@ -83,7 +83,7 @@ func TestLineModePrintsUnsentTextAtTheExit(t *testing.T) {
 		"offline":            {fastLink, "<unplug>|my text", "not sent to #hall: my text"},
 		"stalled":            {fastLink, "<hold>|my text", "not confirmed in #hall: my text"},
 		"a direct message":   {fastLink, "<hold>|/dm bob my text", "/dm bob my text"},
-		"behind a question":  {fastLink, " /topic tea|my text", ": my text"},
+		"behind a question":  {fastLink, " /topic tea|my text", "not sent to #hall:  /topic tea"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inClientBubble(t, func(t *testing.T) {

@@ -376,7 +376,8 @@ func TestSimultaneousUsesOfTheSetupLinkCreateOneOperator(t *testing.T) {
 		wg.Go(func() {
 			if s, err := client.Connect(testContext(t), opts); err == nil {
 				defer s.Close()
-				if want := (comms.ServerInfo{Private: true, Recovery: true, Setup: true, FileLimit: 64 << 20}); s.Server() != want {
+				want := comms.ServerInfo{Private: true, Recovery: true, Setup: true, Operator: true, FileLimit: 64 << 20}
+				if s.Server() != want {
 					t.Errorf("%s: got %+v, want %+v", user, s.Server(), want)
 				}
 			}

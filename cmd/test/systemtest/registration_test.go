@@ -106,6 +106,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 		{secret, "user logins", 0, "eve"},
 		{secret, "user export bob", 0, "bob"},
 		{secret, "purge eve", 0, "purged 1 user"},
+		{secret, "config", 0, "retention"},
 		{secret, "access", 0, "access: public"},
 		{secret, "file-limit", 0, "10"},
 		{secret, "space", 0, "All private rooms"},

@@ -83,7 +83,7 @@ func checkReminders(t *testing.T, seed uint64, pushes *pushServer) {
 	w.await("the time zone", func() bool { return d.st.Personal.TimeZone() != "" })
 
 	dueOf, timesBack := map[uint64]time.Time{}, map[uint64]int{}
-	for i, when := range []string{"1:59", "3:00", "sun 3:01", "today 3:02", "", "", "", "", "", "", "", ""} {
+	for i, when := range []string{"01:59", "03:00", "sun 03:01", "today 03:02", "", "", "", "", "", "", "", ""} {
 		seq := d.st.Current().Last + 1
 		d.run("task %d.", seq)
 		w.await("the message", func() bool { return d.st.Current().Has(seq) })
