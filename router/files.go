@@ -39,7 +39,8 @@ const (
 var (
 	errHelloFirst  = &comms.Error{Code: comms.CodeHelloFirst, Message: "send hello first to log in; files are transferred only after login"}
 	errGuestUpload = &comms.Error{Code: comms.CodeNotAllowed, Message: "sharing files requires an account: register your name first"}
-	errUploadsOff  = &comms.Error{Code: comms.CodeNotAllowed, Message: "file uploads are off on this server; an operator can enable them with px config set file-space SIZE"}
+	errUploadsOff  = &comms.Error{Code: comms.CodeNotAllowed, Message: "file uploads are off on this server; " +
+		"an operator can enable them with px config set file-space SIZE"}
 	errChecksum    = &comms.Error{Code: comms.CodeBadContent, Message: "the uploaded file does not match the SHA-256 checksum in the upload request; the file may have changed during the upload"}
 	errFileGone    = &comms.Error{Code: comms.CodeBadRange, Message: "the file attached to this message is no longer stored"}
 	errFileDamaged = &comms.Error{Code: comms.CodeBadContent, Message: "the stored file is damaged: it is shorter than its message states; an operator can restore it from a backup (px help backup)"}

@@ -20,7 +20,9 @@ import (
 	"positivity-exchange/shard/room"
 )
 
-const configHelp = `Without a command, px config lists each cluster setting with its value and source. A setting that differs between nodes has several lines. All commands require the cluster secret. See px help setup.md.
+const configHelp = "Without a command, px config lists each cluster setting with its value and source. " +
+	"A setting that differs between nodes has several lines. " +
+	`All commands require the cluster secret. See px help setup.md.
 
 --json prints one object per line, with these keys:
   name  the setting

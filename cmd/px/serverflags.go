@@ -23,8 +23,11 @@ func nodeFlags() []cli.Flag {
 	return slices.Concat([]cli.Flag{
 		dataFlag("keep the cluster's data in `DIR`. Nodes that use the same directory find each other without --join"),
 		cmdline.FileFlag("rooms", "JSON `FILE` with the initial rooms of a new cluster (default: 24 built-in rooms)"),
-		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d, in public rooms without their own retention period. This flag applies only to the shards that have it; px config set applies to all (default: off)"),
-		cmdline.StringFlag("private-retention", "", "like --retention, for messages older than `TIME` in private rooms, groups and direct messages (default: off)"),
+		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d, "+
+			"in public rooms without their own retention period. "+
+			"This flag applies only to the shards that have it; px config set applies to all (default: off)"),
+		cmdline.StringFlag("private-retention", "", "like --retention, for messages older than `TIME` "+
+			"in private rooms, groups and direct messages (default: off)"),
 		webURLFlag(),
 		logLevelFlag("info"),
 		logFormatFlag(),
@@ -36,8 +39,12 @@ func nodeFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated. For px up, the value may instead be a join token, which px machine token prints", EnvVars: []string{cmdline.EnvName("join")}},
 		cmdline.BoolFlag("no-fence-kill", "do not kill a frozen shard process that holds the lock on a SQLite file. With this flag, the rooms in that file stay unavailable until you kill the process yourself"),
 	), cmdline.Group("Limits",
-		limitFlag("rate-limit", settings.DefaultRateLimit, fmt.Sprintf("limit each user to `N` messages per second in each room, after an initial burst of %d times N messages. The value \"off\" or 0 removes the limit", app.BurstSeconds)),
-		limitFlag("presence-limit", settings.DefaultPresenceLimit, "shorten the user list of a room that has `N` or more users. The short list shows the users who posted recently, and the number of other users. The value \"off\" or 0 always shows the full list"),
+		limitFlag("rate-limit", settings.DefaultRateLimit, fmt.Sprintf(
+			"limit each user to `N` messages per second in each room, after an initial burst of %d times N messages. "+
+				"The value \"off\" or 0 removes the limit", app.BurstSeconds)),
+		limitFlag("presence-limit", settings.DefaultPresenceLimit, "shorten the user list of a room that has `N` or more users. "+
+			"The short list shows the users who posted recently, and the number of other users. "+
+			"The value \"off\" or 0 always shows the full list"),
 		cmdline.StringFlag("file-space", "", "limit the total size of all uploaded files to `SIZE`, such as 20GB. The value \"off\" rejects all uploads (default: 1GB, or off if the cluster was created by a px release that had no file sharing)"),
 		limitExemptFlag(),
 	), storeFlags())
@@ -80,7 +87,10 @@ func pushFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "web-push-host", Usage: "with --web-push, also allow the push service `HOST`; may be repeated, and accepts networks like --push-host (default: off)", EnvVars: []string{cmdline.EnvName("web-push-host")}},
 		&cli.StringSliceFlag{Name: "push-host", Usage: "let shards send push notifications to the push server `HOST`, such as ntfy.sh; may be repeated. If HOST resolves to a private IP address, also allow its network, as in --push-host 10.0.0.0/8 (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
 		cmdline.FileFlag("push-token-file", "`FILE` with ntfy access tokens; each line has the URL of an ntfy server and the token for that server, such as https://ntfy.sh tk_abc"),
-		&cli.DurationFlag{Name: "push-delay", Value: settings.DefaultPushDelay, Usage: "send a push notification if a message is still unread after `TIME`", EnvVars: []string{cmdline.EnvName("push-delay")}},
+		&cli.DurationFlag{
+			Name: "push-delay", Value: settings.DefaultPushDelay, EnvVars: []string{cmdline.EnvName("push-delay")},
+			Usage: "send a push notification if a message is still unread after `TIME`",
+		},
 	)
 }
 

@@ -167,7 +167,8 @@ func (s *Server) logExposure() {
 	if tcp, is := addr.(*net.TCPAddr); is && tcp.IP.IsLoopback() {
 		level = slog.LevelInfo
 	}
-	s.opts.Logger.Log(s.ctx, level, "anyone who reaches the webhook port can read every public room without a token; px config set anonymous-read off prevents that", "addr", addr.String())
+	s.opts.Logger.Log(s.ctx, level, "anyone who reaches the webhook port can read every public room without a token; "+
+		"px config set anonymous-read off prevents that", "addr", addr.String())
 }
 
 // addOpenConns adjusts the count of open connections and wakes Drain.
