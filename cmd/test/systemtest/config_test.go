@@ -147,8 +147,10 @@ func TestWebGatewayFollowsStoredLimitExempt(t *testing.T) {
 		_, first := openSimulatedPage(t, gateway.addr("url"), "", "", office)
 		return first.Refused == ""
 	}
-	if !isAdmitted() || !isAdmitted() || isAdmitted() {
-		t.Fatal("the office is not limited to two pages")
+	for i, want := range []bool{true, true, false} {
+		if got := isAdmitted(); got != want {
+			t.Fatalf("page %d of the office is admitted: got %t, want %t", i+1, got, want)
+		}
 	}
 	s.eventually("config set limit-exempt "+office, "")
 	await(t, "a third page", isAdmitted)
