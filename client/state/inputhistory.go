@@ -138,16 +138,16 @@ func (s State) forgetInputs(room string, records ...comms.Record) State {
 	if r == nil {
 		return s
 	}
-	former := map[string]bool{}
+	former := map[string]string{}
 	for _, rec := range records {
 		seqs, text := changedBy(rec)
 		for _, seq := range seqs {
 			if i := r.index(seq); i >= 0 && r.Lines[i].Mine && r.Lines[i].IsMessage() {
-				former[r.Lines[i].Text()] = true
+				former[r.Lines[i].Text()] = text
 			}
 			for _, line := range s.Sent {
 				if line.Message == (SentMessage{room, seq}) {
-					former[syntax.TypedText(line.Text)] = true
+					former[syntax.TypedText(line.Text)] = text
 				}
 			}
 		}
@@ -157,14 +157,19 @@ func (s State) forgetInputs(room string, records ...comms.Record) State {
 }
 
 // forgetTexts removes the copies of former texts from the input history, the drafts' undo lists and the kill buffer.
-func (s State) forgetTexts(former map[string]bool) State {
+// former maps each to the text that has replaced it, which an open /edit then shows.
+func (s State) forgetTexts(former map[string]string) State {
 	delete(former, "")
 	if len(former) == 0 {
 		return s
 	}
-	isFormer := func(typed string) bool { return former[syntax.TypedText(typed)] }
+	isFormer := func(typed string) bool {
+		_, found := former[syntax.TypedText(typed)]
+		return found
+	}
+	update := func(typed string) string { return withEditedText(typed, former[syntax.TypedText(typed)]) }
 	for _, r := range s.Rooms {
-		s = s.Update(r.Name, func(r *Room) { r.Draft = r.Draft.Without(isFormer, withoutEditedText) })
+		s = s.Update(r.Name, func(r *Room) { r.Draft = r.Draft.Without(isFormer, update) })
 	}
 	for text := range former {
 		if strings.Contains(text, s.Killed) {
@@ -174,13 +179,13 @@ func (s State) forgetTexts(former map[string]bool) State {
 	return s.filterInputs(func(line SentLine) bool { return !isFormer(line.Text) })
 }
 
-// withoutEditedText removes the copy of a message from an /edit command, and returns any other line unchanged. The
+// withEditedText replaces the copy of a message in an /edit command, and returns any other line unchanged. The
 // command stays, or whatever the user types next would be posted as a new message.
-func withoutEditedText(typed string) string {
+func withEditedText(typed, current string) string {
 	line, _ := syntax.Parse(typed)
 	if line.Command != "edit" {
 		return typed
 	}
 	_, text := syntax.CutNumber(line.Args)
-	return "/edit " + strings.TrimSuffix(line.Args, text)
+	return "/edit " + strings.TrimSuffix(line.Args, text) + current
 }

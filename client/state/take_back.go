@@ -62,7 +62,7 @@ func (s State) Revise(room string, change pending.Revision) (State, error) {
 		old = old[start:] // The files stay.
 	}
 	isOld := func(l Line) bool { return slices.ContainsFunc(old, func(o Line) bool { return o.ID == l.ID }) }
-	return s.forgetTexts(map[string]bool{first.Text(): true}).Update(room, func(r *Room) {
+	return s.forgetTexts(map[string]string{first.Text(): change.Text}).Update(room, func(r *Room) {
 		at := slices.IndexFunc(r.Waiting, isOld)
 		r.Waiting = slices.Insert(slices.DeleteFunc(slices.Clone(r.Waiting), isOld), at, records...)
 	}), nil

@@ -3,12 +3,12 @@
 import {attachedTo, postWithFiles, recallAttachments} from './attachments.js'
 import {input} from './dom.js'
 import {context, isEmptyDraft, noteRestored, saveDraft, setContext} from './drafts.js'
-import {entryOf} from './entries.js'
+import {changeOf, entryOf} from './entries.js'
 import {describe} from './intent.js'
 import {closeThread, openThread, writeIn} from './navigation.js'
 import {showNotice} from './notices.js'
 import {discard} from './outbox.js'
-import {withReplaced} from './own_messages.js'
+import {findOwn, withReplaced} from './own_messages.js'
 import {state} from './state.js'
 import {alsoInRoom, threadCoversRoom} from './thread.js'
 
@@ -49,6 +49,13 @@ function returnToPlace({thread, reply, also}) {
 	alsoInRoom.checked ||= !!also
 }
 
+/** @param {Entry} entry of the chosen room. An edit stays one while its message is there, or Enter would post its text. */
+function reopenEdit(entry) {
+	const change = entry.shown ? changeOf(entry) : undefined
+	const message = change && findOwn({seq: change.seq, id: entry.target})
+	if (message) setContext({edit: {seq: message.seq, id: message.id, text: '', replaces: message.versions}})
+}
+
 /** The input after the last recallEntry, and what that text was written for. */
 let recalled = {text: '', target: ''}
 
@@ -63,7 +70,10 @@ export function recallEntry(id) {
 	if (entry.files && !attachedTo(id).length) showNotice(`Attach ${entry.files} again.`)
 	const isElsewhere = entry.room !== state.room && !entry.opens // A message's number must not move to another room.
 	const text = entry.command && isElsewhere ? entry.text.replace(/^\S+ +#\d+ */, '') : entry.text
-	if (entry.command && entry.room === state.room) restoreReply(entry)
+	if (entry.command && entry.room === state.room) {
+		restoreReply(entry)
+		reopenEdit(entry)
+	}
 	input.value = [input.value, entry.shown ?? text].filter(Boolean).join('\n')
 	recalled = {text: input.value, target}
 	if (!continues) noteRestored(entry)

@@ -97,6 +97,18 @@ func TestEditKeepsOneThatArrivesWhileTyping(t *testing.T) {
 	})
 }
 
+func TestUnchangedEditShowsTheNewerText(t *testing.T) {
+	inClientBubble(t, func(t *testing.T) {
+		d := newActionDesk(t, fastLink)
+		d.goTo(inHall)
+		d.write("/edit #3 old")
+		time.Sleep(time.Second)
+		d.editElsewhere("newer")
+		d.perform("<see /edit #3 newer>")
+		d.expectTexts(inHall, "newer a b c")
+	})
+}
+
 func TestEditKeepsANewerOneInLineMode(t *testing.T) {
 	inClientBubble(t, func(t *testing.T) {
 		d := newActionDesk(t, fastLink)
@@ -173,6 +185,17 @@ func TestLongWebEditKeepsANewerOne(t *testing.T) {
 	p.see("#rows", "newer1")
 	p.press("Enter", 0)
 	expectConflict("typed", "newer1")
+
+	t.Log("a rejected edit returns to the input as an edit")
+	startEdit("moved")
+	d.editElsewhere("newer2")
+	p.see("#rows", "newer2")
+	p.press("Enter", 0)
+	p.click(".failed button", "Move to the input")
+	p.see("#context", "Editing")
+	p.press("Enter", 0)
+	d.awaitTexts("moved a b c")
+	p.await(pageOutboxIsEmpty)
 
 	t.Log("the user's own edits do not conflict")
 	d.unplug()
