@@ -58,7 +58,7 @@ func TestSpaceLimitsCountRunningUploadsAndDeletions(t *testing.T) {
 		}
 	}
 	want(30, "")
-	want(21, "--file-space")
+	want(21, "file-space setting")
 	store.usage = filestore.Usage{DiskFree: 150, DiskSize: 1000}
 	want(21, "10% of its disk")
 	want(20, "")

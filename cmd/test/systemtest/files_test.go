@@ -98,7 +98,7 @@ func TestLongFilesSurviveBackupAndMoveToJetStream(t *testing.T) {
 	if out, _ := mustPx(t, 0, "tail", "--router", router, "--no-follow", "go"); strings.Count(out, "\n") != 3 || !strings.Contains(out, "[file] large.bin (10.0 MB)") || storedFiles(t, dir, "go") != 2 {
 		t.Fatalf("the room has %d files and the messages\n%s", storedFiles(t, dir, "go"), out)
 	}
-	for path, want := range map[string]string{large: "--file-space", tooLarge: "larger than the limit", os.DevNull: "empty"} {
+	for path, want := range map[string]string{large: "file-space setting", tooLarge: "larger than the limit", os.DevNull: "empty"} {
 		if errs := send(exitFailed, "--file", path); !strings.Contains(errs, want) {
 			t.Errorf("sending %s: %s, want %q", path, errs, want)
 		}

@@ -21,6 +21,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // newServer completes opts and creates a Server whose relay connects to fakeNode. It does not call Start.
 func newServer(t *testing.T, opts Options) (s *Server) {
+	opts.AnonymousRead = func() bool { return true }
 	ctx, running := t.Context(), &sync.WaitGroup{}
 	opts.Names, opts.RefreshAccounts = accounts.New(), func(context.Context) {}
 	opts.Limiter, opts.PreLogin = limits.NewConnLimiter(0), limits.NewPreLogin(0)
