@@ -31,7 +31,7 @@ func TestMetrics(t *testing.T) {
 		{Name: `s"1\`, Role: "shard", State: "draining", Boot: "b", Owned: 1, Rooms: 2, Sessions: 3, Stored: 1 << 60, Cut: true, Refused: 4, Slowed: 6, TurnedAway: 8, MissingReplicas: 1, DiskFree: 0, DiskSize: 5, CertificateEnds: ends,
 			BytesIn: 9, BytesOut: 90, Load: 1_500_000, Memory: 4096, Delays: comms.Delays{Counts: [15]uint64{1: 2, 3: 1, 14: 1}, Micros: 6_002_500}},
 		{Name: "s2", Role: "shard", State: "active", Boot: "c", Unknown: true},
-	}, Faults: []comms.Fault{{What: "partition 3"}, {What: "the disk is full", Remedy: "make\nroom", Members: []string{"s1", "s2"}}}}
+	}, Faults: []comms.Fault{{What: "partition 3"}, {Kind: comms.FaultStoreFull, What: "the disk is full", Remedy: "make\nroom", Members: []string{"s1", "s2"}}}}
 	got := scrapeOwnMetrics(func(s metrics.Scrape) { addClusterMetrics(s, report, []string{"s3"}, true) })
 	want := `# HELP px_auto_rebalance 1 if automatic rebalancing is on, otherwise 0.
 # TYPE px_auto_rebalance gauge
@@ -65,8 +65,8 @@ px_erasure_backlog_age_seconds{boot="b",name="s\"1\\",role="shard"} 0
 # HELP px_fault One series for each current health problem, with the value 1. If several nodes report the same problem, each node has its own series. In alert rules, select problems by the kind label.
 # TYPE px_fault gauge
 px_fault{fault="partition 3",kind="other",name="",remedy=""} 1
-px_fault{fault="the disk is full",kind="other",name="s1",remedy="make\nroom"} 1
-px_fault{fault="the disk is full",kind="other",name="s2",remedy="make\nroom"} 1
+px_fault{fault="the disk is full",kind="store-full",name="s1",remedy="make\nroom"} 1
+px_fault{fault="the disk is full",kind="store-full",name="s2",remedy="make\nroom"} 1
 # HELP px_file_bytes Bytes that uploaded files take in storage. Replicas are not counted.
 # TYPE px_file_bytes gauge
 px_file_bytes 0

@@ -43,7 +43,8 @@ func TestSlowStorageIsReportedAsFault(t *testing.T) {
 		}{{storeSlow - time.Second, 0}, {storeSlow + time.Second, 1}, {2 * time.Minute, 0}} {
 			time.Sleep(time.Until(began.Add(c.after)))
 			found := s.opts.Health.Faults()
-			if len(found) != c.faults || c.faults > 0 && (!strings.Contains(found[0].What, "has not responded") || found[0].Since != began.UnixMilli()) {
+			if len(found) != c.faults || c.faults > 0 && (found[0].Kind != comms.FaultFailing ||
+				!strings.Contains(found[0].What, "has not responded") || found[0].Since != began.UnixMilli()) {
 				t.Errorf("after %s: %+v", c.after, found)
 			}
 			s.addHealthAndTotals(&comms.MemberStatus{})

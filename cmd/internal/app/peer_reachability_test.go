@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 )
 
@@ -34,7 +35,8 @@ func TestUnreachableNodesAreReported(t *testing.T) {
 		note(context.Canceled) // an abandoned attempt
 		expect("of one that is alive", 1)
 		found := r.faults([]membership.Member{s1})[0]
-		if found.What != "shard s1 cannot be reached at 10.0.0.1:7000: connection refused" || found.Since != began.UnixMilli() {
+		if found.Kind != comms.FaultUnreachable ||
+			found.What != "shard s1 cannot be reached at 10.0.0.1:7000: connection refused" || found.Since != began.UnixMilli() {
 			t.Errorf("%+v", found)
 		}
 		note(nil)

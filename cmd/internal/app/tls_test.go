@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/comms/tlsconn/testcert"
 	"positivity-exchange/membership"
@@ -143,7 +144,8 @@ func TestRouterStartsWithUnverifiableCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if found := s.faults(); len(found) != 1 || !strings.Contains(found[0].What, "clients may refuse the TLS certificate") || !strings.Contains(found[0].What, "lacks the chain") {
+	if found := s.faults(); len(found) != 1 || found[0].Kind != comms.FaultTLSUntrusted ||
+		!strings.Contains(found[0].What, "clients may refuse the TLS certificate") || !strings.Contains(found[0].What, "lacks the chain") {
 		t.Errorf("got %+v", found)
 	}
 	if err := os.WriteFile(files.Cert, full, 0o600); err != nil {
@@ -167,7 +169,8 @@ func TestExpiredCertificateIsReported(t *testing.T) {
 		time.Sleep(50 * time.Millisecond)
 		found = s.faults()
 	}
-	if ends := s.certificateExpiry(); time.Now().Before(ends) || !strings.Contains(found[0].What, "the TLS certificate has expired") || found[0].Since != ends.UnixMilli() {
+	if ends := s.certificateExpiry(); time.Now().Before(ends) || found[0].Kind != comms.FaultTLSExpired ||
+		!strings.Contains(found[0].What, "the TLS certificate has expired") || found[0].Since != ends.UnixMilli() {
 		t.Errorf("got %+v", found)
 	}
 }

@@ -114,7 +114,8 @@ func TestLogFollowsTheDisksOfOtherMachines(t *testing.T) {
 	if err := l.Append(ctx, 0, 1, []roomlog.Record{record("go", 3)}); !errors.Is(err, roomlog.ErrRefused) {
 		t.Errorf("a message got %v, want ErrRefused", err)
 	}
-	if h := l.Inspect(ctx); !h.Stuck || len(h.Faults) < 2 || !strings.HasPrefix(h.Faults[0].What, "the disk of machine m2 is full") {
+	if h := l.Inspect(ctx); !h.Stuck || len(h.Faults) < 2 || h.Faults[0].Kind != comms.FaultStoreFull ||
+		!strings.HasPrefix(h.Faults[0].What, "the disk of machine m2 is full") {
 		t.Errorf("health = %+v, want the two full disks", h)
 	}
 	deleted := record("go", 1).WithText("")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
@@ -243,7 +244,8 @@ func TestSilentStreamIsBlamedOnAFullServerAfterItsRejection(t *testing.T) {
 	_, err := l.nc.RequestWithContext(ctx, l.apiPrefix+"STREAM.DELETE."+registryStream(l.cluster), nil)
 	mustSucceed(t, err)
 	faults := l.Inspect(ctx).Faults
-	if len(faults) != 1 || !strings.HasPrefix(faults[0].What, "too few") || !strings.Contains(faults[0].Remedy, "max_file_store") {
+	if len(faults) != 1 || faults[0].Kind != comms.FaultStoreNoMajority ||
+		!strings.HasPrefix(faults[0].What, "too few") || !strings.Contains(faults[0].Remedy, "max_file_store") {
 		t.Errorf("before the rejection: got %v, want a remedy for both causes", faults)
 	}
 	for seq := uint64(1); err == nil; seq++ {
@@ -251,7 +253,8 @@ func TestSilentStreamIsBlamedOnAFullServerAfterItsRejection(t *testing.T) {
 		r.Content = strings.Repeat("x", 8<<10)
 		err = l.Append(ctx, 0, 1, []roomlog.Record{r})
 	}
-	if faults = l.Inspect(ctx).Faults; len(faults) != 1 || !strings.Contains(faults[0].What, "max_file_store") {
+	if faults = l.Inspect(ctx).Faults; len(faults) != 1 || faults[0].Kind != comms.FaultStoreFull ||
+		!strings.Contains(faults[0].What, "max_file_store") {
 		t.Errorf("after %q: got %v, want the limit", err, faults)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -113,7 +114,8 @@ func TestInspectIsHarmlessAndDetectsMissingFile(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if h := l.Inspect(t.Context()); !h.Stuck || len(h.Faults) != 1 || !strings.Contains(h.Faults[0].What, "1 of the room files are missing, the first is "+path) {
+		if h := l.Inspect(t.Context()); !h.Stuck || len(h.Faults) != 1 || h.Faults[0].Kind != comms.FaultStoreMissing ||
+			!strings.Contains(h.Faults[0].What, "1 of the room files are missing, the first is "+path) {
 			t.Errorf("%+v", h)
 		}
 		if err := post(2); !errors.Is(err, roomlog.ErrRefused) {
