@@ -39,7 +39,7 @@ var factRules = map[string]factRule{
 	FactInbox:        {isPersonal: true, value: checkInboxPosition, ending: CheckRoomName},
 	FactInvited:      {isPersonal: true, value: checkInviter, ending: checkPrivateRoom},
 	FactJoined:       {isPersonal: true, value: checkJoined, ending: checkPublicRoom},
-	FactNotify:       {isPersonal: true, value: oneOf("", "all", "mentions", "none"), ending: CheckRoomName},
+	FactNotify:       {isPersonal: true, value: oneOf("", "always", "all", "mentions", "none"), ending: CheckRoomName},
 	FactOrder:        {isPersonal: true, value: oneOf("", "name")},
 	FactPause:        {isPersonal: true, value: checkTime},
 	FactPreference:   {isPersonal: true, value: checkPreference},

@@ -15,14 +15,15 @@ var (
 )
 
 // MentionsHere reports whether text contains "@here" as a word, outside quotations, code, URLs and email addresses.
-func MentionsHere(text string) bool { return slices.Contains(unquotedAtNames(text), "here") }
+func MentionsHere(text string) bool { return slices.Contains(UnquotedAtNames(text), "here") }
 
 // MentionsEveryone is like MentionsHere for "@channel" and "@everyone".
 func MentionsEveryone(text string) bool {
-	return slices.ContainsFunc(unquotedAtNames(text), textformat.MeansEveryone)
+	return slices.ContainsFunc(UnquotedAtNames(text), textformat.MeansEveryone)
 }
 
-func unquotedAtNames(text string) []string {
+// UnquotedAtNames is textformat.AtNames without quoted lines. Quoting a message must not notify a crowd again.
+func UnquotedAtNames(text string) []string {
 	if !strings.ContainsAny(text, "@＠") {
 		return nil
 	}

@@ -26,6 +26,7 @@ const (
 	FactArchived  = "archived"  // "yes": the room can be read, but not even its owners can post or react
 	FactReactions = "reactions" // "yes": users whom FactGuests keeps from posting may still react
 	FactPinners   = "pinners"   // "posters": on a private server, everyone who may post may also pin, and not only owners
+	FactTeam      = "team"      // "yes": on a private server, @ and this public room's name mentions its members
 )
 
 // Keys that are valid only in a PersonalRoom. Each room and each user has a separate key, so that two devices can
@@ -43,8 +44,8 @@ const (
 	// "PLACE:SEQ": its position in the room list, and the sequence number after which its messages count as unread.
 	// After the user has left, it is "left".
 	FactJoined = "joined."
-	// FactNotify is a key prefix, followed by a room name. The value is the room's notification level: "all", "mentions"
-	// or "none", which also stops push notifications.
+	// FactNotify is a key prefix, followed by a room name. The value is the room's notification level: "always", "all",
+	// "mentions" or "none". Package attention describes them.
 	FactNotify = "notify."
 )
 

@@ -7,10 +7,11 @@ import (
 // Reasons why a message addresses a user. Package attention has the rule.
 const (
 	ReasonDirect   = "direct"   // it is in a direct conversation or a group
-	ReasonMention  = "mention"  // it contains the user's name or a highlight word
+	ReasonMention  = "mention"  // it contains the user's name, one of the user's teams or a keyword
 	ReasonReply    = "reply"    // it replies, in the room, to a message of the user
 	ReasonThread   = "thread"   // it is a reply in a thread that the user follows
 	ReasonEveryone = "everyone" // it is an @channel
+	ReasonAlways   = "always"   // it is any other message, in a room whose notification level is "always"
 )
 
 // Keys in a PersonalRoom.

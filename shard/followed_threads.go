@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 	"positivity-exchange/resources/textfile"
 	"positivity-exchange/shard/searchindex"
 	"positivity-exchange/shard/stored"
@@ -57,12 +58,11 @@ func (req request) listFollowed(c comms.SearchRoom) {
 
 // followedQuery returns the query for a user with these account settings.
 func (s *Server) followedQuery(user, room string, personal map[string]string) searchindex.FollowedQuery {
-	q := searchindex.FollowedQuery{Reader: s.reader(user), Choices: map[uint64]comms.ThreadChoice{}}
+	reader := attention.NewReader(user, personal, s.opts.Accounts.Private())
+	q := searchindex.FollowedQuery{Reader: reader, Choices: map[uint64]comms.ThreadChoice{}}
 	choicePrefix := comms.FactFollow + room + "."
 	for key, value := range personal {
-		if ignored, is := strings.CutPrefix(key, comms.FactIgnored); is {
-			q.Reader.Ignored = append(q.Reader.Ignored, ignored)
-		} else if strings.HasPrefix(key, choicePrefix) {
+		if strings.HasPrefix(key, choicePrefix) {
 			_, choice, _ := comms.Fact{Key: key, Value: value}.ThreadChoice()
 			q.Choices[choice.Root] = choice
 		}

@@ -3,11 +3,13 @@ package shard
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
 	"positivity-exchange/shard/searchindex"
+	"positivity-exchange/shard/stored"
 )
 
 // An UnreadList has at most this many items and ranges, which keeps it within a frame.
@@ -16,7 +18,7 @@ const (
 	maxListedRanges = 4000
 )
 
-// reader returns a user as the attention rule needs it, without highlight words and ignored users.
+// reader returns a user as the attention rule needs it, without the settings of the account.
 func (s *Server) reader(user string) attention.Reader {
 	return attention.Reader{User: user, IsPrivateServer: s.opts.Accounts.Private()}
 }
@@ -35,6 +37,10 @@ func (req request) listUnread(c comms.ListUnread) {
 	req.startSearch(cursors[0], others, func(ctx context.Context, rooms []searchedRoom, deadline time.Time) (logPage, error) {
 		page := make(unreadPage, len(rooms))
 		items, ranges := 0, 0
+		loadRooms := sync.OnceValues(func() ([]string, error) {
+			personal, err := stored.Facts(ctx, req.session.server.opts.Log, comms.PersonalRoom(reader.User))
+			return attention.NewReader(reader.User, personal.Set, reader.IsPrivateServer).Rooms, err
+		})
 		for i, room := range rooms {
 			isFull := items >= maxListedItems || ranges >= maxListedRanges || time.Now().After(deadline)
 			if i > 0 && isFull {
@@ -42,7 +48,7 @@ func (req request) listUnread(c comms.ListUnread) {
 			}
 			found, err := room.records.Unread(ctx, searchindex.UnreadQuery{
 				UnreadQuery: queries[room.name], Reader: reader, IsDirect: room.isDirect, ThreadsSince: c.ThreadsSince,
-				MaxItems: maxListedItems - items, Deadline: deadline,
+				MaxItems: maxListedItems - items, Deadline: deadline, LoadRooms: loadRooms,
 			})
 			if err != nil && i == 0 {
 				return nil, err

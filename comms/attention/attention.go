@@ -10,10 +10,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Reader is the user to whom the rule is applied.
+// Reader is the user to whom the rule is applied. See NewReader.
 type Reader struct {
 	User            string
-	Words           []string // highlight words, which count as mentions
+	Words           []string // keywords, which count as mentions
+	Rooms           []string // the public rooms in the user's list; a message tells which of them it mentions as teams
 	Ignored         []string // users whose messages count for nothing
 	IsPrivateServer bool
 }
@@ -43,7 +44,7 @@ func (r Reader) Reason(rec comms.Record, isDirect bool) string {
 	}
 	to, text, isReply := rec.Answer()
 	switch {
-	case r.IsMentionedIn(text):
+	case r.IsMentionedIn(text), r.IsInTeam(rec.Fields.Teams().All()):
 		return comms.ReasonMention
 	case isDirect && isLaterPart(rec):
 		return ""
@@ -65,7 +66,10 @@ func (r Reader) isRoleChange(rec comms.Record) bool {
 
 // MentionedByEdit returns the message to which the edit rec has added a mention of the reader, or 0.
 func (r Reader) MentionedByEdit(rec comms.Record) uint64 {
-	if !rec.Fields.ChangesMessages() || !slices.Contains(rec.Fields.AddedMentions(), r.User) {
+	if !rec.Fields.ChangesMessages() {
+		return 0
+	}
+	if !slices.Contains(rec.Fields.AddedMentions(), r.User) && !r.IsInTeam(rec.Fields.Teams().All()) {
 		return 0
 	}
 	fact, _ := rec.Fields.Fact()

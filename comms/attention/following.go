@@ -45,7 +45,7 @@ func (f *Following) IsOn() bool {
 // IsInvolvedBy reports whether rec makes the reader follow its thread.
 func (r Reader) IsInvolvedBy(rec comms.Record) bool {
 	_, text, _ := rec.Answer()
-	r.Words = nil // Highlight words differ between the user's devices, and following must not.
+	r.Words = nil // Keywords and teams change, and the threads that the user follows must not change with them.
 	return r.IsOwn(rec) || r.Heeds(rec) && r.IsMentionedIn(text)
 }
 

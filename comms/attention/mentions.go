@@ -27,12 +27,17 @@ func IsByWebhook(rec comms.Record) bool {
 	return hasPrefix(WebhookPrefix) || hasPrefix(DeliveryPrefix) || hasPrefix(AlertPrefix)
 }
 
-// IsMentionedIn reports whether text mentions the reader's name or one of the highlight words. On a private server, a
+// IsMentionedIn reports whether text mentions the reader's name or one of the keywords. On a private server, a
 // name without an @ counts only at the start of the text, because colleagues have names such as will and mark.
 func (r Reader) IsMentionedIn(text string) bool {
 	defer contain.Recover(nil)
 	isInText := func(word string) bool { return comms.Mentions(text, word) }
 	return r.isNamedIn(text) || slices.ContainsFunc(r.Words, isInText)
+}
+
+// IsInTeam reports whether the reader is a member of one of the teams.
+func (r Reader) IsInTeam(teams []string) bool {
+	return slices.ContainsFunc(teams, func(team string) bool { return slices.Contains(r.Rooms, team) })
 }
 
 func (r Reader) isNamedIn(text string) bool {

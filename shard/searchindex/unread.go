@@ -23,6 +23,11 @@ type UnreadQuery struct {
 	ThreadsSince int64
 	MaxItems     int
 	Deadline     time.Time
+
+	// Level is the room's notification level. At attention.LevelAlways, every unread message is an item.
+	Level string
+	// LoadRooms, if set, supplies Reader.Rooms. Unread calls it only for a message that mentions a team.
+	LoadRooms func() ([]string, error)
 }
 
 // Unread applies the attention rule to ranges of records. It reads only those, and the few messages that decide whether
@@ -81,6 +86,11 @@ func (u *unreadScan) scan(ctx context.Context) error {
 // examine adds a record to the result if it is unread or addresses the user.
 func (u *unreadScan) examine(ctx context.Context, rec comms.Record) (err error) {
 	u.dropFiles(rec)
+	if u.q.LoadRooms != nil && len(rec.Fields.Teams().All()) > 0 {
+		if u.q.Reader.Rooms, err = u.q.LoadRooms(); err != nil {
+			return err
+		}
+	}
 	if u.q.Reader.IsNews(rec) {
 		u.News = append(u.News, comms.Span{rec.Seq, rec.Seq})
 	}
@@ -90,18 +100,21 @@ func (u *unreadScan) examine(ctx context.Context, rec comms.Record) (err error) 
 			return err
 		}
 	}
-	reason := u.q.Reader.Reason(message, u.q.IsDirect)
+	reason := u.q.Reader.ReasonAt(u.q.Level, message, u.q.IsDirect)
 	if message.Seq != rec.Seq && reason != comms.ReasonMention {
 		return nil // A later edit has removed the mention again.
 	}
-	if reason == "" {
-		if !u.q.Reader.DependsOnThread(rec, u.q.ThreadsSince) {
-			return nil
-		}
-		if isAddressed, err := u.addressesFollower(ctx, rec); !isAddressed {
+	if (reason == "" || reason == comms.ReasonAlways) && u.q.Reader.DependsOnThread(rec, u.q.ThreadsSince) {
+		isAddressed, err := u.addressesFollower(ctx, rec)
+		if err != nil {
 			return err
 		}
-		reason = comms.ReasonThread
+		if isAddressed {
+			reason = comms.ReasonThread
+		}
+	}
+	if reason == "" {
+		return nil
 	}
 	return u.addItem(ctx, rec, message, reason)
 }
