@@ -270,8 +270,8 @@ type Offer struct {
 	Draining  bool `json:"draining,omitempty"` // the sender is draining, so the partition table already excludes it
 }
 
-// Call notifies the shard that owns a user's PersonalRoom of a stored message that addresses the user, and may require
-// a push notification. Only nodes may send it. The response is Done, Redirect or Error.
+// Call is a request to the shard that owns a user's PersonalRoom; see Add and Failure. Release 0.13.0 also sends one for each
+// message that may require a push notification. Only nodes may send it. The response is Done, Redirect or Error.
 type Call struct {
 	User  string `json:"u"`               // the user to notify
 	Room  string `json:"r"`               // room of the message
@@ -287,12 +287,11 @@ type Call struct {
 
 	Title string `json:"title,omitempty"` // the room's FactTitle, which the notifying shard reads from storage
 
-	// Add asks for Room to be added to the user's room list, with the messages from Seq on unread, instead of for a push
-	// notification.
+	// Add asks for Room to be added to the user's room list, with the messages from Seq on unread.
 	Add bool `json:"add,omitempty"`
 
 	// Failure is the reason why a push notification failed, or "" if it succeeded. It is used only if Room is empty,
-	// which makes the command a delivery report instead of a notification request.
+	// which makes the command a report about a test notification. Time is then 0, or when the user set its target.
 	Failure string `json:"failure,omitempty"`
 }
 

@@ -266,6 +266,10 @@ func CheckCommand(c Command) error {
 			return errorf(CodeBadRange, "the limit must be 1 to %d accounts, not %d", MaxPage, c.Limit)
 		}
 		return checkOptionalID(c.Tag)
+	case RoomsChanged:
+		return c.check()
+	case FindUnread:
+		return c.check()
 	case Call:
 		if c.Room == "" {
 			return cmp.Or(CheckOwnName(c.User), CheckDescription(c.Failure), checkOptionalID(c.Tag))

@@ -46,6 +46,7 @@ func samples() (commands []Command, events []Event) {
 		ChangeName{User: "ada", Do: AddHook, Code: HookKey("k3wz0c5p7xq2m9v4t8r6n1b5ya"), Value: "go", Tag: "t"}, ListArrivals{Since: 5, After: "eve", Limit: 50},
 		ChangeName{User: "ada", Do: SetPhone, Value: "https://ntfy.sh/k3f9q2x7 text", Tag: "t"},
 		Call{User: "ada", Room: "go", By: "bob", Time: 1700000000000, Text: "ada: lunch?", Joins: true, Seq: 17, Tag: "t"},
+		RoomsChanged{Rooms: []string{"go", "ada+bob"}, Tag: "t"}, FindUnread{User: "ada", Room: "go", After: 16, Since: 1700000000000, Tag: "t"},
 		Call{User: "ada", Tag: "t", Failure: "push notifications to ntfy.sh fail: the server cannot be reached"},
 		Hello{Version: 1, User: "ada", Key: "k", Sig: "x", Claim: true, Device: "ssh-ed25519-k7m2", From: "192.0.2.7"}, Hello{Version: 1, User: "ada", Ticket: "t", Sig: "x", From: "192.0.2.7", Client: "c"},
 		ListSaid{User: "ada", Tag: "t"}, ListSaid{User: "ada", From: Place{Partition: 3, Room: "go", Seq: 9}},

@@ -8,7 +8,7 @@ var (
 		Hello{}, JoinRoom{}, LeaveRoom{}, SendMessage{}, SetTopic{}, Quit{}, History{}, CreateRoom{}, ListRooms{},
 		Locate{}, Ping{}, Pong{}, Renew{}, Status{}, Drain{}, Yield{}, Offer{}, WatchRooms{}, SearchRoom{},
 		SetFact{}, ListFacts{}, ChangeName{}, ListDevices{}, ListActs{}, ListArrivals{}, Call{}, ListKeys{}, ListSaid{}, ListInvitations{}, PutFile{}, GetFile{}, Whois{},
-		ListPeople{}, GetPicture{}, ListThreads{}, ListUnread{}, Forward{}, MeasureSpace{},
+		ListPeople{}, GetPicture{}, ListThreads{}, ListUnread{}, Forward{}, MeasureSpace{}, RoomsChanged{}, FindUnread{},
 	)
 	eventTypes = typesByName[Event](Event.EventType,
 		LoginSuccessful{}, RoomParticipation{}, UserJoinedRoom{}, UserMessage{}, TopicChanged{}, HistoryPage{},

@@ -21,11 +21,11 @@ import (
 // may read the room, and sends a comms.Call to the shard of the personal room, which checks the user's own settings.
 
 const (
-	// addTimeout is how long adding a user is retried. It outlasts a failover.
-	addTimeout    = 30 * time.Second
+	// addTimeout is how long adding a user is retried. It outlasts a restart, since a room notifies only once it is listed.
+	addTimeout    = 5 * time.Minute
 	addRetryDelay = 500 * time.Millisecond
 	// repeatWindow is how long before a room's last record under its previous owner a request may have been pending.
-	repeatWindow = 2 * addTimeout
+	repeatWindow = time.Minute
 	// maxRepeatAge keeps an upgrade or an import from adding users because of old messages.
 	maxRepeatAge = 24 * time.Hour
 )
@@ -113,7 +113,7 @@ func (p *partition) repeatAdditions() {
 }
 
 // openPartitionsWithAdditions runs until the shard stops. It opens each partition that is assigned to the shard if
-// repeatAdditions has work there, because a bot that waits for its first mention opens no room.
+// repeatAdditions has work there, because a bot or an absent user who is first mentioned opens no room.
 func (s *Server) openPartitionsWithAdditions() {
 	var isChecked [membership.Partitions]bool
 	for s.opts.SendPush != nil && ctxtime.Sleep(s.ctx, indexDelay) == nil {
@@ -121,7 +121,7 @@ func (s *Server) openPartitionsWithAdditions() {
 		for id := range isChecked {
 			owner, _ := table.Owner(id)
 			switch {
-			case owner.Boot != self.Boot, !s.opts.Accounts.HasBots():
+			case owner.Boot != self.Boot, !s.opts.Accounts.HasBots() && !s.opts.Accounts.HasPushTargets():
 				isChecked[id] = false
 			case isChecked[id], s.findPartition(id) != nil:
 				isChecked[id] = true
@@ -211,7 +211,7 @@ func (req request) addUser(c comms.SetFact) {
 	req.replyToChange(err, c.Room)
 }
 
-// requestAddition sends a comms.Call with Add set. Unlike a push request, it can be repeated safely.
+// requestAddition sends a comms.Call with Add set. It can be repeated safely.
 func (s *Server) requestAddition(call comms.Call) {
 	if s.opts.SendPush == nil {
 		return

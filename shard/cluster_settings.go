@@ -49,6 +49,7 @@ func (s *Server) SetSettings(settings Settings) {
 			"messages without their own retention", "keeps", period, "begins", begins.Format(time.TimeOnly))
 	}
 	s.settings.Store(next)
+	s.checker.Refresh()
 	if (settings.WebPush == nil) != (before.WebPush == nil) { // Personal rooms track whether their user can be notified.
 		s.notifyAccountChanges(accounts.Concerned{})
 	}

@@ -34,35 +34,37 @@ type commandHandler struct {
 // method of request, and a row here.
 func commandTable() map[string]commandHandler {
 	return map[string]commandHandler{
-		"send_message": {"", nil, typedHandler(request.sendMessage)},
-		"set_topic":    {"", nil, typedHandler(request.setTopic)},
-		"join_room":    {"", (*session).delegateCommits, asyncForRouters(typedHandler(request.join))},
-		"leave_room":   {"", (*session).awaitAcks, typedHandler(request.leave)},
-		"history":      {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.history))},
-		"search_room":  {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.search))},
-		"threads":      {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.listThreads))},
-		"unread":       {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.listUnread))},
-		"create_room":  {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.createRoom))},
-		"set":          {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.dispatchSetFact))},
-		"facts":        {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.listFacts))},
-		"whois":        {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.whois))},
-		"name":         {"", (*session).flushAndDelegate, typedHandler(request.changeAccount)},
-		"devices":      {"", (*session).flushAndDelegate, typedHandler(request.listDevices)},
-		"invitations":  {"", (*session).flushAndDelegate, typedHandler(request.listInvitations)},
-		"acts":         {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.listAuditEntries))},
-		"locate":       {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.locate))},
-		"list_rooms":   {"", (*session).delegateCommits, typedHandler(request.listRooms)},
-		"hello":        {"", (*session).delegateCommits, typedHandler(request.rejectSecondHello)},
-		"ping":         {"", (*session).delegateCommits, typedHandler(request.ping)},
-		"pong":         {"", (*session).delegateCommits, func(request, comms.Command) {}},
-		"renew":        {"", (*session).delegateCommits, typedHandler(request.renewTicket)},
-		"status":       {"", (*session).delegateCommits, typedHandler(request.status)},
-		"quit":         {"", nil, typedHandler(request.quit)},
-		"yield":        {comms.AsMember, (*session).delegateCommits, typedHandler(request.yieldPartition)},
-		"offer":        {comms.AsMember, (*session).delegateCommits, typedHandler(request.answerPartitionOffer)},
-		"call":         {comms.AsMember, (*session).delegateCommits, typedHandler(request.handlePushRequest)},
-		"watch_rooms":  {comms.AsMember, (*session).delegateCommits, typedHandler(request.watchRooms)},
-		"drain":        {comms.AsOperator, (*session).delegateCommits, typedHandler(request.drain)},
+		"send_message":  {"", nil, typedHandler(request.sendMessage)},
+		"set_topic":     {"", nil, typedHandler(request.setTopic)},
+		"join_room":     {"", (*session).delegateCommits, asyncForRouters(typedHandler(request.join))},
+		"leave_room":    {"", (*session).awaitAcks, typedHandler(request.leave)},
+		"history":       {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.history))},
+		"search_room":   {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.search))},
+		"threads":       {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.listThreads))},
+		"unread":        {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.listUnread))},
+		"create_room":   {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.createRoom))},
+		"set":           {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.dispatchSetFact))},
+		"facts":         {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.listFacts))},
+		"whois":         {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.whois))},
+		"name":          {"", (*session).flushAndDelegate, typedHandler(request.changeAccount)},
+		"devices":       {"", (*session).flushAndDelegate, typedHandler(request.listDevices)},
+		"invitations":   {"", (*session).flushAndDelegate, typedHandler(request.listInvitations)},
+		"acts":          {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.listAuditEntries))},
+		"locate":        {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.locate))},
+		"list_rooms":    {"", (*session).delegateCommits, typedHandler(request.listRooms)},
+		"hello":         {"", (*session).delegateCommits, typedHandler(request.rejectSecondHello)},
+		"ping":          {"", (*session).delegateCommits, typedHandler(request.ping)},
+		"pong":          {"", (*session).delegateCommits, func(request, comms.Command) {}},
+		"renew":         {"", (*session).delegateCommits, typedHandler(request.renewTicket)},
+		"status":        {"", (*session).delegateCommits, typedHandler(request.status)},
+		"quit":          {"", nil, typedHandler(request.quit)},
+		"yield":         {comms.AsMember, (*session).delegateCommits, typedHandler(request.yieldPartition)},
+		"offer":         {comms.AsMember, (*session).delegateCommits, typedHandler(request.answerPartitionOffer)},
+		"call":          {comms.AsMember, (*session).delegateCommits, typedHandler(request.handleCall)},
+		"rooms_changed": {comms.AsMember, (*session).delegateCommits, typedHandler(request.noteChangedRooms)},
+		"find_unread":   {comms.AsMember, (*session).delegateCommits, typedHandler(request.findUnread)},
+		"watch_rooms":   {comms.AsMember, (*session).delegateCommits, typedHandler(request.watchRooms)},
+		"drain":         {comms.AsOperator, (*session).delegateCommits, typedHandler(request.drain)},
 	}
 }
 
@@ -187,6 +189,7 @@ func (req request) answerPartitionOffer(c comms.Offer) {
 	ok := c.Partition >= 0 && c.Partition < membership.Partitions && req.session.server.manager.Offered(c.Partition, c.Draining)
 	if ok {
 		req.session.server.scheduler.WatchOwner(c.Partition)
+		req.session.server.checker.OwnerChanged(c.Partition)
 	}
 	req.reply(comms.Offered{Partition: c.Partition, OK: ok})
 }

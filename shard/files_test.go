@@ -100,7 +100,6 @@ func TestMessageWithFilesPushesOnce(t *testing.T) {
 	const room = "ada+bob"
 	ada, file := loginAccount(t, rig.addr, "ada"), comms.File{Name: "a.txt", Size: 1, SHA256: strings.Repeat("0", 64)}
 	ada.join(room, nil)
-	var calls []comms.Call
 	for _, m := range []comms.SendMessage{
 		{Room: room, ID: "1", Content: file.Content(), File: file},
 		{Room: room, ID: "2", Content: file.Content(), File: file, AfterFile: "1"},
@@ -110,10 +109,7 @@ func TestMessageWithFilesPushesOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		ada.send(m)
-		calls = append(calls, awaitPush(t, rig.calls))
-		got, err := rig.server.notifier.Revalidate(t.Context(), "bob", calls)
-		if err != nil || len(got) != 1 || got[0].Text != m.Content {
-			t.Errorf("after record %s: %+v, %v, want only %q", m.ID, got, err, m.Content)
-		}
+		ada.message()
 	}
+	rig.expect("ada: the comment")
 }

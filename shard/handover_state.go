@@ -2,6 +2,7 @@ package shard
 
 import (
 	"encoding/json"
+	"maps"
 	"time"
 
 	"positivity-exchange/comms"
@@ -32,6 +33,8 @@ type handover struct {
 	Unerased int64 `json:"unerased,omitempty"`
 	// Tails holds each room's newest records.
 	Tails map[string][]room.HandoverRecord `json:"tails,omitempty"`
+	// Presences holds partition.presences. Its times are compared with those of messages, and are not converted.
+	Presences map[string]userPresence `json:"presences,omitempty"`
 }
 
 // writtenAt returns when the handover was written, in Unix milliseconds by the writer's clock.
@@ -63,6 +66,10 @@ func (p *partition) writeHandover(now time.Time) []byte {
 	if !p.erase.since.IsZero() {
 		h.Unerased = at(p.erase.since)
 	}
+	h.Presences = maps.Clone(p.presences)
+	maps.DeleteFunc(h.Presences, func(_ string, presence userPresence) bool {
+		return presence.Failure == "" && now.Sub(time.UnixMilli(presence.ActiveAt)) > presenceMemory
+	})
 	addAway := func(name string, users map[string]time.Time) {
 		for u, until := range users {
 			if !until.After(now) {
@@ -114,6 +121,7 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 		p.inheritErasure(now.Add(-age), now)
 	}
 	p.prefetched.tails = h.Tails
+	maps.Copy(p.presences, h.Presences)
 	if h.hasExpired(now) {
 		return
 	}

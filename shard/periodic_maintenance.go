@@ -101,7 +101,6 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 		// may be connected there, and must not be announced as gone.
 		return nil
 	}
-	p.sendDuePushes(now)
 	p.disconnected.expire(now)
 	p.expirePrefetched(now)
 	trim := now.After(p.trimAt)

@@ -126,7 +126,7 @@ func TestPrivateRoomLooksNonexistentToOutsiders(t *testing.T) {
 		}
 	}
 	for command := range commandTable() {
-		var roomless = []string{"acts", "hello", "list_rooms", "name", "devices", "invitations", "ping", "pong", "renew", "status", "quit", "yield", "offer", "watch_rooms", "drain"}
+		var roomless = []string{"acts", "hello", "list_rooms", "name", "devices", "invitations", "ping", "pong", "renew", "status", "quit", "yield", "offer", "watch_rooms", "rooms_changed", "drain"}
 		if !tried[command] && !slices.Contains(roomless, command) {
 			t.Errorf("%s was not tried: show it in PROTOCOL.md with a room", command)
 		}

@@ -129,7 +129,7 @@ func (p *partition) publish(r *openRoom, effect *room.Effect) {
 	r.ring.Append(effect.Record.Seq, event)
 	r.countStored(p.commits.endedAt, effect.Accepted, len(effect.Record.Content), len(event)*len(r.subscribers))
 	p.addRecipients(r, effect.Record)
-	p.notifyRecipients(r, effect.Record)
+	p.noticeRecord(effect.Record)
 }
 
 // applyToShard updates what the shard derives from a stored account change or setting. It ignores messages.

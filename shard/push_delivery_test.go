@@ -13,7 +13,6 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/peer"
-	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog"
 )
@@ -21,15 +20,15 @@ import (
 // webPushRig is a pushRig on which bob also has the browsers "one" and "two", with endpoints at a mock push service.
 type webPushRig struct {
 	*pushRig
-	url string
+	url   string
+	posts chan string // the browsers to which the shard has posted
 
 	mu       sync.Mutex
 	statuses map[string]int // the mock's response by browser; 201 if unset
-	posts    []string       // the browsers to which the shard has posted
 }
 
 func newWebPushRig(t *testing.T) *webPushRig {
-	rig := &webPushRig{statuses: map[string]int{}}
+	rig := &webPushRig{statuses: map[string]int{}, posts: make(chan string, 100)}
 	mock := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if got := r.Header.Get("Authorization"); !strings.HasPrefix(got, "vapid ") {
 			t.Errorf("the endpoint receives the credentials %q", got)
@@ -37,7 +36,7 @@ func newWebPushRig(t *testing.T) *webPushRig {
 		rig.mu.Lock()
 		defer rig.mu.Unlock()
 		browser := r.URL.Path[1:]
-		rig.posts = append(rig.posts, browser)
+		rig.posts <- browser
 		w.WriteHeader(max(rig.statuses[browser], http.StatusCreated))
 	}))
 	t.Cleanup(mock.Close)
@@ -54,16 +53,14 @@ func newWebPushRig(t *testing.T) *webPushRig {
 			return pool.ChangeName(ctx, opts.Listener.Addr().String, change)
 		}
 	})
+	rig.flush()
 	operator := loginOperator(t, rig.addr)
 	rig.must(operator, comms.ChangeName{User: "bob", Do: comms.CreatePushKey})
 	for _, browser := range []string{"one", "two"} {
 		rig.must(operator, comms.ChangeName{User: "bob", Do: comms.AddKey, Key: accountKey(browser), Device: browser})
 		rig.must(operator, rig.subscription(browser, mock.URL+"/"+browser))
-		awaitPush(t, rig.calls) // the result of the test notification
 	}
-	if got := rig.deliver(); got != "one two" {
-		t.Fatalf("the test notifications went to %q", got)
-	}
+	rig.expect("the test notifications", "one two")
 	return rig
 }
 
@@ -79,102 +76,79 @@ func (rig *webPushRig) respond(browser string, status int) {
 	rig.statuses[browser] = status
 }
 
-// deliver posts bob's queued notifications unless they wait for a retry, and returns the browsers that have had a
-// request since the last call.
-func (rig *webPushRig) deliver() string {
-	p := rig.server.findPartition(membership.Partition(comms.PersonalRoom("bob")))
-	p.mu.Lock()
-	due := p.pushQueue("bob").Due(time.Now(), 0)
-	p.mu.Unlock()
-	if len(due) > 0 {
-		p.deliverPush("bob", due)
-	}
-	rig.mu.Lock()
-	defer rig.mu.Unlock()
-	posts := slices.Sorted(slices.Values(rig.posts))
-	rig.posts = nil
-	return strings.Join(posts, " ")
-}
-
+// expect waits for the next posts.
 func (rig *webPushRig) expect(what, want string) {
 	rig.t.Helper()
-	if got := rig.deliver(); got != want {
-		rig.t.Errorf("%s: posted to %q, want %q", what, got, want)
+	var posts []string
+	for range strings.Fields(want) {
+		posts = append(posts, awaitPush(rig.t, rig.posts))
+	}
+	slices.Sort(posts)
+	if got := strings.Join(posts, " "); got != want || len(rig.posts) > 0 {
+		rig.t.Errorf("%s: posted to %q and %d more, want %q", what, got, len(rig.posts), want)
 	}
 }
 
-func (rig *webPushRig) turnOffTopic() {
-	rig.must(loginOperator(rig.t, rig.addr), comms.ChangeName{User: "bob", Key: accountKey("bob"), Do: comms.SetPhone})
-	awaitPush(rig.t, rig.calls)
-}
-
-func TestBrowsersAreNotifiedOnlyOfUnseenMessages(t *testing.T) {
+func TestActiveClientCancelsEarlierNotifications(t *testing.T) {
 	t.Parallel()
-	rig := newWebPushRig(t)
-	rig.turnOffTopic()
-	bob, personal := loginAccount(t, rig.addr, "bob"), comms.PersonalRoom("bob")
-	rig.must(bob, comms.SetFact{Room: personal, Key: comms.FactJoined + "go", Value: "1:0"})
-	for range 3 {
-		rig.send("ada", "go", "bob: are you there?")
-	}
-	rig.expect("three mentions", "one two")
-
-	rig.send("ada", "go", "bob: you see this")
-	rig.must(bob, comms.SetFact{Room: personal, Key: comms.FactRead, Value: "go:9", Live: true})
-	rig.expect("an active client", "")
-
-	rig.must(bob, comms.SetFact{Room: personal, Key: comms.FactNotify + "go", Value: "none"})
-	rig.send("ada", "go", "bob: muted")
-	rig.expect("a muted room", "")
+	rig := newPushRig(t)
+	rig.send("ada", "go", "bob: you see the badge")
+	rig.must(loginAccount(t, rig.addr, "bob"), comms.SetFact{Room: comms.PersonalRoom("bob"), Key: comms.FactRead, Live: true})
+	nextMillisecond()
+	rig.send("ada", "go", "bob: you have left")
+	rig.expect("ada in #go: bob: you have left")
 }
 
 func TestResponsesOfPushServices(t *testing.T) {
 	t.Parallel()
 	rig := newWebPushRig(t)
-	rig.turnOffTopic()
 	accounts := rig.server.opts.Accounts
 	failureOfOne := func() string { return accounts.Devices("bob", "")[1].PushFailure }
 
-	rig.respond("one", http.StatusForbidden)
+	rig.respond("one", http.StatusBadRequest)
 	rig.respond("two", http.StatusGone)
 	rig.send("ada", "ada+bob", "first")
 	rig.expect("at first", "one two")
+	await(t, "the stored results", func() bool { return failureOfOne() != "" && len(accounts.Subscriptions("bob", "")) == 1 })
 	stored := accounts.LastApplied()
 	rig.send("ada", "ada+bob", "second")
-	rig.expect("after a 403 and a 410", "one")
-	if got := failureOfOne(); !strings.Contains(got, "403") || accounts.LastApplied() != stored {
-		t.Errorf("the device list has the failure %q, want the 403, stored once", got)
+	rig.expect("after a 400 and a 410", "one")
+	await(t, "two counted failures", func() bool { return rig.server.Status().Members[0].PushFailed == 2 })
+	if got := failureOfOne(); !strings.Contains(got, "400") || accounts.LastApplied() != stored {
+		t.Errorf("the device list has the failure %q, want the 400, stored once", got)
 	}
-	if faults := rig.server.opts.Settings.WebPush.Faults(time.Now()); len(faults) != 1 || !strings.Contains(faults[0].What, "403") {
-		t.Errorf("got the faults %v, want only the 403", faults)
-	}
-	if got := rig.server.Status().Members[0].PushFailed; got != 2 {
-		t.Errorf("counted %d failures, want 2", got)
+	if faults := rig.server.opts.Settings.WebPush.Faults(time.Now()); len(faults) != 1 || !strings.Contains(faults[0].What, "400") {
+		t.Errorf("got the faults %v, want only the 400", faults)
 	}
 
 	rig.respond("one", http.StatusCreated)
 	rig.send("ada", "ada+bob", "third")
 	rig.expect("after the failure", "one")
-	if faults := rig.server.opts.Settings.WebPush.Faults(time.Now()); failureOfOne() != "" || len(faults) > 0 {
-		t.Errorf("after a success, got the failure %q and the faults %v", failureOfOne(), faults)
-	}
+	await(t, "the end of the failure", func() bool {
+		return failureOfOne() == "" && len(rig.server.opts.Settings.WebPush.Faults(time.Now())) == 0
+	})
 }
 
-func TestRateLimitedTargetsDoNotAffectOthers(t *testing.T) {
+func TestFailingTargetCatchesUpWithoutAffectingOthers(t *testing.T) {
 	t.Parallel()
 	rig := newWebPushRig(t)
-	rig.limited.Store(true)
-	rig.respond("one", http.StatusTooManyRequests)
+	rig.status.Store(http.StatusTooManyRequests)
+	rig.respond("one", http.StatusTooManyRequests) // Without Retry-After, that pauses it for a minute.
 	rig.send("ada", "ada+bob", "first")
 	rig.expect("at first", "one two")
-	rig.expect("without a new message", "")
 	rig.send("ada", "ada+bob", "second")
 	rig.expect("while the others are paused", "two")
+	rig.status.Store(0)
+	if got, want := awaitPush(t, rig.notifications), "ada: first\nada: second"; got != want {
+		t.Errorf("the topic got %q, want %q", got, want)
+	}
+	rig.expect("after the retry", "")
 }
 
 func TestSubscriptionNeedsWebPushAndAnAllowedHost(t *testing.T) {
 	t.Parallel()
 	with, without := newWebPushRig(t), newPushRig(t)
+	without.flush()
 	for name, test := range map[string]struct {
 		rig    *pushRig
 		change comms.ChangeName
@@ -203,10 +177,5 @@ func TestSignOnReminderReachesTopicAndBrowsers(t *testing.T) {
 	if got := awaitPush(t, rig.notifications); !strings.HasPrefix(got, want) {
 		t.Errorf("the topic got %q, want %q", got, want)
 	}
-	await(t, "a post to each browser", func() bool {
-		rig.mu.Lock()
-		defer rig.mu.Unlock()
-		return len(rig.posts) >= 2
-	})
 	rig.expect("the reminder", "one two")
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,9 +14,10 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/peer"
-	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
+	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
+	"positivity-exchange/shard/stored"
 )
 
 // pushRig is a shard on which bob gets push notifications with text from a mock server. Nothing is posted before flush.
@@ -23,42 +25,43 @@ type pushRig struct {
 	t             *testing.T
 	server        *Server
 	addr          string
-	notifications chan string     // bodies that the mock has accepted
-	calls         chan comms.Call // notification requests that the shard has queued
-	limited       atomic.Bool     // the mock answers 429
+	settings      Settings     // with which the shard posts at once
+	notifications chan string  // bodies that the mock has accepted
+	status        atomic.Int32 // with which the mock rejects notifications; 0 if it accepts them
 }
 
 func newPushRig(t *testing.T, changes ...func(*Options)) *pushRig {
 	t.Helper()
-	rig := &pushRig{t: t, notifications: make(chan string, 10), calls: make(chan comms.Call, 10)}
+	rig := &pushRig{t: t, notifications: make(chan string, 10)}
 	mock := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if body, err := io.ReadAll(r.Body); err == nil && !rig.limited.Load() {
+		if status := rig.status.Load(); status != 0 {
+			w.Header().Set("Retry-After", "1")
+			w.WriteHeader(int(status))
+		} else if body, err := io.ReadAll(r.Body); err == nil {
 			rig.notifications <- string(body)
-			return
 		}
-		w.Header().Set("Retry-After", "1")
-		w.WriteHeader(http.StatusTooManyRequests)
 	}))
 	t.Cleanup(mock.Close)
 	pool := peer.NewPool(keys, "s2", "boot", nil)
 	t.Cleanup(func() { pool.Close() })
 	hosts, _ := push.ParseHosts([]string{strings.TrimPrefix(mock.URL, "http://")})
 	opts := optionsOn(t, memlog.NewStore().Open())
-	rig.addr, opts.Settings.Push, opts.Settings.PushDelay = opts.Listener.Addr().String(), push.NewPoster(hosts), time.Hour
+	rig.addr, opts.Settings.Push, opts.Nodes = opts.Listener.Addr().String(), push.NewPoster(hosts), pool
 	opts.SendPush = func(ctx context.Context, call comms.Call) error {
-		if !call.Add {
-			defer func() { rig.calls <- call }()
-		}
 		return pool.RequestPush(ctx, func() string { return rig.addr }, call)
 	}
 	for _, change := range changes {
 		change(&opts)
 	}
-	rig.server = run(t, opts, func(s *Server) { s.timing.fanOutPause, s.timing.indexDelay = 0, 0 })
+	rig.settings = opts.Settings
+	rig.server = run(t, opts, func(s *Server) { s.timing.indexDelay = 0 })
 	registerAccounts(t, rig.addr, "ada", "bob", "cy")
 	rig.must(loginOperator(t, rig.addr), comms.ChangeName{User: "bob", Key: accountKey("bob"), Do: comms.SetPhone, Value: mock.URL + "/topic text"})
 	awaitPush(t, rig.notifications) // the test notification
-	awaitPush(t, rig.calls)         // and its result
+	rig.server.SetSettings(Settings{})
+	rig.set("joined.go", "1:0")
+	rig.set("room.bob+cy", "yes")
+	rig.set("room.ada+bob", "yes")
 	return rig
 }
 
@@ -79,21 +82,37 @@ func (rig *pushRig) must(who *testClient, command comms.Command) {
 	}
 }
 
-// send posts a message that notifies bob, waits until the notification is queued, and returns the message's sequence.
-func (rig *pushRig) send(user, room, text string) uint64 {
+// set changes a setting of bob.
+func (rig *pushRig) set(key, value string) {
 	rig.t.Helper()
-	author := loginAccount(rig.t, rig.addr, user)
-	author.join(room, nil)
-	author.send(comms.SendMessage{Room: room, ID: comms.NewSessionID(), Content: text})
-	return awaitPush(rig.t, rig.calls).Seq
+	rig.must(loginAccount(rig.t, rig.addr, "bob"), comms.SetFact{Room: comms.PersonalRoom("bob"), Key: key, Value: value})
 }
 
-// flush ends the delay of the queued notifications.
-func (rig *pushRig) flush() {
-	p := rig.server.findPartition(membership.Partition(comms.PersonalRoom("bob")))
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.sendDuePushes(time.Now().Add(2 * time.Hour))
+// send stores a message, and returns its sequence number.
+func (rig *pushRig) send(user, room, text string) uint64 {
+	rig.t.Helper()
+	return rig.post(user, comms.SendMessage{Room: room, Content: text})
+}
+
+// flush lets the shard post notifications.
+func (rig *pushRig) flush() { rig.server.SetSettings(rig.settings) }
+
+// expect checks the notification for the messages so far. A last message makes sure that there is one.
+func (rig *pushRig) expect(want string) {
+	rig.t.Helper()
+	nextMillisecond()
+	rig.send("cy", "bob+cy", "end")
+	rig.flush()
+	if got, want := awaitPush(rig.t, rig.notifications), strings.TrimSpace(want+"\ncy: end"); got != want {
+		rig.t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// nextMillisecond returns once a new record is later than all earlier ones.
+func nextMillisecond() {
+	for now := time.Now().UnixMilli(); time.Now().UnixMilli() <= now; {
+		runtime.Gosched()
+	}
 }
 
 func TestPushIsCheckedWhenSent(t *testing.T) {
@@ -108,6 +127,8 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 		want    string
 	}{
 		"unchanged":           {room: "go", want: "ada in #go: bob: secret"},
+		"private room":        {room: privateRoom, want: "ada in #" + comms.RoomTitle(privateRoom, "") + ": bob: secret"},
+		"read":                {room: direct, by: "bob", key: comms.FactRead, value: direct + ":9"},
 		"deleted":             {room: direct, by: "ada", key: "m."},
 		"deleted by operator": {room: "go", key: "m."},
 		"edited":              {room: direct, by: "ada", key: "m.", value: "oops", want: "ada: oops"},
@@ -128,7 +149,7 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 			ada := loginAccount(t, rig.addr, "ada")
 			rig.must(ada, comms.CreateRoom{Room: privateRoom})
 			rig.must(ada, comms.SetFact{Room: privateRoom, Key: "role.bob", Value: comms.RoleMember})
-			loginAccount(t, rig.addr, "bob").join(c.room, nil)
+			rig.set(comms.FactRoom+privateRoom, "yes")
 			seq := rig.send("ada", c.room, "bob: secret")
 
 			who, change := loginOperator(t, rig.addr), comms.SetFact{Room: c.room, Key: c.key, Value: c.value}
@@ -145,11 +166,7 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 			} else if c.account.Do != "" {
 				rig.must(who, c.account)
 			}
-			rig.send("cy", "bob+cy", "end")
-			rig.flush()
-			if got, want := awaitPush(t, rig.notifications), strings.TrimSpace(c.want+"\ncy: end"); got != want {
-				t.Errorf("got %q, want %q", got, want)
-			}
+			rig.expect(c.want)
 		})
 	}
 }
@@ -157,7 +174,7 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 func TestRateLimitedPushIsReportedAndRetried(t *testing.T) {
 	t.Parallel()
 	rig := newPushRig(t)
-	rig.limited.Store(true)
+	rig.status.Store(http.StatusTooManyRequests)
 	seq := rig.send("ada", "ada+bob", "secret")
 	rig.flush()
 	awaitResult := func(bob *testClient, failed bool) {
@@ -178,7 +195,7 @@ func TestRateLimitedPushIsReportedAndRetried(t *testing.T) {
 		t.Errorf("the status has the faults %v, want one for the 429", faults)
 	}
 	rig.must(loginAccount(t, rig.addr, "ada"), comms.SetFact{Room: "ada+bob", Key: comms.ChangeOf(seq, "").Key, Value: "edited"})
-	rig.limited.Store(false)
+	rig.status.Store(0)
 	if got := awaitPush(t, rig.notifications); got != "ada: edited" {
 		t.Errorf("the retry posts %q, want the edited text", got)
 	}
@@ -191,22 +208,62 @@ func TestDoNotDisturbDropsPushes(t *testing.T) {
 	hours := func(from, to time.Duration) string {
 		return now.Add(from).Format("15:04-") + now.Add(to).Format("15:04 UTC")
 	}
-	rig := newPushRig(t)
-	bob := loginAccount(t, rig.addr, "bob")
-	call := comms.Call{User: "bob", Room: "ada+bob", By: "ada", Seq: rig.send("ada", "ada+bob", "hello")}
-	for _, step := range []struct {
-		key, value string
-		want       int
-	}{
-		{comms.FactPause, fmt.Sprint(now.Add(time.Hour).UnixMilli()), 0},
-		{comms.FactPause, fmt.Sprint(now.UnixMilli()), 1},
-		{comms.FactQuiet, hours(2*time.Hour, 4*time.Hour), 1},
-		{comms.FactQuiet, hours(-time.Hour, time.Hour), 0},
-		{comms.FactTimeZone, "Asia/Tokyo", 1},
+	for name, c := range map[string]struct{ key, value, zone, want string }{
+		"pause":        {key: comms.FactPause, value: fmt.Sprint(now.Add(time.Hour).UnixMilli())},
+		"ended pause":  {key: comms.FactPause, value: fmt.Sprint(now.UnixMilli()), want: "ada: hello"},
+		"other hours":  {key: comms.FactQuiet, value: hours(2*time.Hour, 4*time.Hour), want: "ada: hello"},
+		"quiet hours":  {key: comms.FactQuiet, value: hours(-time.Hour, time.Hour)},
+		"another zone": {key: comms.FactQuiet, value: hours(-time.Hour, time.Hour), zone: "Asia/Tokyo", want: "ada: hello"},
 	} {
-		rig.must(bob, comms.SetFact{Room: comms.PersonalRoom("bob"), Key: step.key, Value: step.value})
-		if got, err := rig.server.notifier.Revalidate(t.Context(), "bob", []comms.Call{call}); err != nil || len(got) != step.want {
-			t.Errorf("with %s=%s: %d notifications (%v), want %d", step.key, step.value, len(got), err, step.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			rig := newPushRig(t)
+			rig.set(comms.FactTimeZone, c.zone)
+			rig.set(c.key, c.value)
+			nextMillisecond()
+			rig.send("ada", "ada+bob", "hello")
+			if c.want == "" {
+				rig.flush()
+				rig.awaitProgress("ada+bob")
+				rig.set(c.key, "")
+			}
+			rig.expect(c.want)
+		})
 	}
+}
+
+func TestEndingDoNotDisturbEarlyPushesNothing(t *testing.T) {
+	t.Parallel()
+	rig := newPushRig(t)
+	rig.set(comms.FactPause, fmt.Sprint(time.Now().Add(time.Hour).UnixMilli()))
+	nextMillisecond()
+	rig.send("ada", "ada+bob", "hello")
+	rig.set(comms.FactPause, "")
+	rig.expect("")
+}
+
+// awaitProgress waits until the shard has stored that bob's topic has handled a room's messages.
+func (rig *pushRig) awaitProgress(room string) {
+	rig.t.Helper()
+	await(rig.t, "the stored progress", func() bool {
+		facts, _ := stored.Facts(rig.t.Context(), rig.server.opts.Log, comms.PersonalRoom("bob"))
+		return strings.Contains(facts.Set[roomlog.FactNotified+"topic"], room+":")
+	})
+}
+
+func TestNewTargetGetsNoOlderMessages(t *testing.T) {
+	t.Parallel()
+	rig := newPushRig(t)
+	target := comms.ChangeName{User: "bob", Key: accountKey("bob"), Do: comms.SetPhone}
+	topic := rig.server.opts.Accounts.PushTarget("bob").URL
+	rig.must(loginOperator(t, rig.addr), target)
+	rig.send("ada", "ada+bob", "before")
+	nextMillisecond()
+	rig.settings.PushDelay = time.Hour
+	rig.flush()
+	target.Value = topic + " text"
+	rig.must(loginOperator(t, rig.addr), target)
+	awaitPush(t, rig.notifications) // the test notification
+	rig.settings.PushDelay = 0
+	rig.expect("")
 }

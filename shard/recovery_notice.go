@@ -2,7 +2,6 @@ package shard
 
 import (
 	"positivity-exchange/comms"
-	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 )
 
@@ -35,17 +34,4 @@ func (a *actor) dueRecoveryNotice(facts *room.Facts, action room.Action) (recove
 // recoveryNotice queues the notice about a recovery.
 func recoveryNotice(user string, recovery comms.Recovery) recordQueuer {
 	return func(r *openRoom, answer func(error)) { r.AnnounceRecovery(user, recovery, answer) }
-}
-
-// announceRecoveryForPush stores any notice that is due before a push notification, which can contain a message's text.
-func (s *Server) announceRecoveryForPush(call comms.Call) error {
-	recovery, ok := s.recoveryToAnnounce(call.User, call.Room)
-	if !ok {
-		return nil
-	}
-	p, err := s.acquirePartition(s.ctx, membership.Partition(call.Room))
-	if err != nil {
-		return err
-	}
-	return p.storeAndWait(s.ctx, call.Room, recoveryNotice(call.User, recovery))
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
@@ -59,7 +60,9 @@ func (req request) setFact(c comms.SetFact) {
 	}
 	if c.Live {
 		r.ring.Notice(comms.AppendEvent(nil, comms.FactTold{Room: c.Room, Key: c.Key, Value: c.Value}))
-		p.recordUserActive(a.User)
+		if s.server.notifier.HasTargets(a.User) {
+			p.recordUserActive(a.User, time.Now().UnixMilli())
+		}
 		p.mu.Unlock()
 		r.ring.Wake()
 		req.replyToChange(nil, c.Room)

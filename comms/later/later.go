@@ -21,7 +21,7 @@ type Stage uint
 // The stages, in their order.
 const (
 	Waiting Stage = iota
-	Pushed        // a shard has made the only attempt to push the reminder
+	Pushed        // a shard has found the reminder due, and pushes it
 	Seen          // the user has opened or dismissed the reminder
 )
 

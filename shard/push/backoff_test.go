@@ -8,8 +8,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"positivity-exchange/comms"
 )
 
 func TestRetryAfterSetsThePause(t *testing.T) {
@@ -139,19 +137,4 @@ func FuzzTokenFile(f *testing.F) {
 			}
 		}
 	})
-}
-
-func TestRetriedNotificationsWaitAndAreCancelledByActivity(t *testing.T) {
-	now := time.Unix(1_800_000_000, 0)
-	call, retryAt := comms.Call{Time: now.UnixMilli()}, now.Add(time.Hour)
-	var calls Queue
-	calls.Add(call, now)
-	calls.Retry([]comms.Call{call, {Time: now.Add(-maxAge).UnixMilli()}}, retryAt)
-	if early, due := calls.Due(retryAt.Add(-time.Second), time.Minute), calls.Due(retryAt, time.Minute); len(early) != 0 || len(due) != 2 {
-		t.Errorf("%d calls are due early and %d on time, want 0 and 2", len(early), len(due))
-	}
-	calls.MarkActive(now.Add(time.Second))
-	if calls.Retry([]comms.Call{call}, retryAt); len(calls.Take()) != 0 {
-		t.Error("a call that was seen is retried")
-	}
 }

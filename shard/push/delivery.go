@@ -5,67 +5,55 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/notify"
 	"positivity-exchange/shard/room"
 )
 
 // This file posts notifications to a user's targets: an ntfy topic, and the browsers that have subscribed.
 
-// Post posts one notification for some messages to all of a user's targets at the same time. It returns a
-// result for each target that the user still has afterwards, which is nil for a success.
-func (n *Notifier) Post(ctx context.Context, user string, calls []comms.Call) (results []*Failure) {
-	var mu sync.Mutex
-	var posts sync.WaitGroup
-	start := func(post func() (failure *Failure, isCurrent bool)) {
-		posts.Go(func() {
-			if failure, isCurrent := post(); isCurrent || failure == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				results = append(results, failure)
-			}
+// Outlets returns a user's targets. While the operators allow no ntfy server, as after px import, a topic is none.
+func (n *Notifier) Outlets(user string) (outlets []notify.Outlet) {
+	add := func(id string, post func(context.Context, []notify.Notice) *Failure) {
+		send := func(ctx context.Context, notices []notify.Notice) notify.Result { return post(ctx, notices).result() }
+		outlets = append(outlets, notify.Outlet{ID: id, Delay: n.opts.Delay(), Send: send})
+	}
+	if to := n.opts.Accounts.PushTarget(user); to.URL != "" && n.opts.Topics().allowsAny() {
+		add("topic", func(ctx context.Context, notices []notify.Notice) *Failure {
+			return n.postToTopic(ctx, to, Notification(n.withSenderNames(notices, false), to.Text), LinkedRoom(notices, to.Text))
 		})
 	}
-	if to := n.opts.Accounts.PushTarget(user); to.URL != "" {
-		start(func() (*Failure, bool) {
-			failure := n.postToTopic(ctx, to, Notification(n.withSenderNames(calls, false), to.Text), LinkedRoom(calls, to.Text))
-			return failure, n.opts.Accounts.PushTarget(user).URL == to.URL
-		})
-	}
-	message := n.webMessage(calls)
 	for _, to := range n.subscriptions(user, "") {
-		start(func() (*Failure, bool) {
-			failure := n.postToBrowser(ctx, user, to, message)
-			isSame := func(now *accounts.Subscription) bool { return now.Endpoint == to.Endpoint }
-			return failure, failure != nil && !failure.Gone && slices.ContainsFunc(n.subscriptions(user, ""), isSame)
+		add(to.ID(), func(ctx context.Context, notices []notify.Notice) *Failure {
+			return n.postToBrowser(ctx, user, to, n.webMessage(notices))
 		})
 	}
-	posts.Wait()
-	return results
+	return outlets
 }
 
-// withSenderNames returns the calls with their senders as a notification names them.
-func (n *Notifier) withSenderNames(calls []comms.Call, hasDisplayNames bool) []comms.Call {
-	calls = slices.Clone(calls)
-	for i, call := range calls {
+// withSenderNames returns the notices with their senders as a notification names them.
+func (n *Notifier) withSenderNames(notices []notify.Notice, hasDisplayNames bool) []notify.Notice {
+	notices = slices.Clone(notices)
+	for i, notice := range notices {
 		if hasDisplayNames {
-			calls[i].By = displayname.Label(n.opts.Accounts.Profile(call.By).Name, call.By)
+			notices[i].By = displayname.Label(n.opts.Accounts.Profile(notice.By).Name, notice.By)
 		}
-		if n.opts.Accounts.IsExternal(call.By) {
-			calls[i].By += " " + displayname.ExternalMark
+		if n.opts.Accounts.IsExternal(notice.By) {
+			notices[i].By += " " + displayname.ExternalMark
 		}
 	}
-	return calls
+	return notices
 }
 
 // webMessage returns the notification for browsers. It always has the messages' text, which only the device can decrypt.
-func (n *Notifier) webMessage(calls []comms.Call) WebMessage {
-	calls = n.withSenderNames(calls, true)
-	newest := calls[len(calls)-1]
-	return WebMessage{Title: n.title(), Body: Notification(calls, true), Room: newest.Room, Seq: newest.Seq}
+func (n *Notifier) webMessage(notices []notify.Notice) WebMessage {
+	notices = n.withSenderNames(notices, true)
+	newest := notices[len(notices)-1]
+	return WebMessage{Title: n.title(), Body: Notification(notices, true), Room: newest.Room, Seq: newest.Seq}
 }
 
 // title returns the title of notifications in browsers.
@@ -152,9 +140,10 @@ func (n *Notifier) CheckChange(c comms.ChangeName) error {
 	return nil
 }
 
-// SendTest posts a test notification to the target that an account change has just set, and reports the result to
-// the shard of the user's personal room. If the user has turned notifications off, that clears an earlier failure.
+// SendTest posts a test notification to the target that an account change has just set. It first reports the change to the
+// shard of the user's personal room, which clears an earlier failure, and keeps older messages from the new target.
 func (n *Notifier) SendTest(ctx context.Context, c comms.ChangeName) {
+	n.opts.Report(comms.Call{User: c.User, Time: time.Now().UnixMilli() - 1})
 	var failure *Failure
 	if to := n.opts.Accounts.PushTarget(c.User); c.Do == comms.SetPhone && to.URL != "" {
 		notice := "px will notify you here about mentions of " + c.User + " and direct messages to " + c.User + "."
@@ -163,11 +152,9 @@ func (n *Notifier) SendTest(ctx context.Context, c comms.ChangeName) {
 		const body = "Notifications are on. Mentions and direct messages appear here while you are away."
 		failure = n.postToBrowser(ctx, c.User, own[0], WebMessage{Title: n.title(), Body: body})
 	}
-	result := comms.Call{User: c.User}
 	if failure != nil {
-		result.Failure = failure.Summary()
+		n.opts.Report(comms.Call{User: c.User, Failure: failure.Summary()})
 	}
-	n.shard.SendRequest(result)
 }
 
 // RemindOfSignOn asks a user's targets for a sign-in. A failure is logged, and not retried.

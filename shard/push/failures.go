@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/allowlist"
+	"positivity-exchange/shard/notify"
 )
 
 // failureShown is how long a failure stays in the cluster status if no later post shows that it is fixed.
@@ -24,11 +25,12 @@ const failureShown = time.Hour
 type Failure struct {
 	Host    string
 	Reason  string    // safe to show to anyone: it contains no text from the server, and no network addresses
-	RetryAt time.Time // set if the sender is paused; the notification was not accepted, so a retry is no duplicate
+	RetryAt time.Time // set if the sender is paused
 	Gone    bool      // the subscription has expired, and must be removed
 
 	remedy     string // advice for operators on how to fix the failure
 	serverDown bool   // the failure affects all topics of the host
+	isInvalid  bool   // the notification or its target is invalid, so a retry is useless
 	cause      error  // details for the log; may be nil
 }
 
@@ -46,29 +48,18 @@ func (f *Failure) Error() string {
 // Unwrap returns the underlying error, if any.
 func (f *Failure) Unwrap() error { return f.cause }
 
-// Outcome combines the results of posting one notification to several targets, where nil is a success. It returns the
-// failure to tell the user, or "", and when to post the notification again, or zero.
-//
-// A retry goes to all targets, and delays the user's later notifications. It therefore requires that one target is rate
-// limited, and that no other has accepted the notification or is only down, in which case it may have accepted it too.
-func Outcome(results []*Failure) (failure string, retryAt time.Time) {
-	mayRetry := true
-	for _, f := range results {
-		if f == nil || f.serverDown {
-			mayRetry = false
-		}
-		if f == nil {
-			continue
-		}
-		failure = max(failure, f.Summary()) // The order of the results is random, and each change is announced.
-		if !f.RetryAt.IsZero() && (retryAt.IsZero() || f.RetryAt.Before(retryAt)) {
-			retryAt = f.RetryAt
-		}
+// result converts the outcome of a post, which is nil for a success. A server's rejection is retried too: a proxy may
+// return any status during an outage, and an operator may correct a token.
+func (f *Failure) result() notify.Result {
+	if f == nil || f.Gone {
+		return notify.Result{}
 	}
-	if !mayRetry {
-		return failure, time.Time{}
-	}
-	return failure, retryAt
+	return notify.Result{Failure: f.Summary(), Retry: !f.isInvalid, RetryAt: f.RetryAt}
+}
+
+// rejectsContent reports whether an HTTP status means that the same request can never succeed.
+func rejectsContent(status int) bool {
+	return status == http.StatusBadRequest || status == http.StatusRequestEntityTooLarge
 }
 
 func pausedFailure(host string, a answer) *Failure {
@@ -85,7 +76,7 @@ func pausedFailure(host string, a answer) *Failure {
 func httpStatusFailure(host string, a answer) *Failure {
 	status := a.status
 	f := &Failure{Host: host, Reason: fmt.Sprintf("the server returns HTTP %d", status), remedy: "look for the cause in the push server's log", serverDown: status >= 500}
-	f.cause = a.reason
+	f.cause, f.isInvalid = a.reason, rejectsContent(status)
 	if status == http.StatusUnauthorized || status == http.StatusForbidden {
 		f.Reason = fmt.Sprintf("the access token is missing, wrong, or not valid for the topic (HTTP %d)", status)
 		f.remedy = "put a valid token for this server in --push-token-file; if the user's topic URL has its own token, the user must correct that URL"

@@ -22,6 +22,8 @@ func ParseHosts(values []string) (h Hosts, bad string) {
 	return h, bad
 }
 
+func (h Hosts) allowsAny() bool { return len(h.allowed.Names) > 0 }
+
 // Check returns nil if the host of a topic URL is allowed. The error is a *comms.Error.
 func (h Hosts) Check(topic string) error {
 	u, err := url.Parse(topic)

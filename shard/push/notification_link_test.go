@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/shard/notify"
 )
 
 func TestLinkRevealsNoMoreThanTheNotification(t *testing.T) {
@@ -13,7 +14,7 @@ func TestLinkRevealsNoMoreThanTheNotification(t *testing.T) {
 		withText bool
 		want     string
 	}{{"go", false, "go"}, {"ada+bob", false, "ada+bob"}, {private, true, private}, {private, false, ""}} {
-		if got := LinkedRoom([]comms.Call{{Room: "older"}, {Room: test.room}}, test.withText); got != test.want {
+		if got := LinkedRoom([]notify.Notice{{Room: "older"}, {Room: test.room}}, test.withText); got != test.want {
 			t.Errorf("%+v: got %q", test, got)
 		}
 	}

@@ -3,6 +3,7 @@ package push
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
@@ -10,6 +11,7 @@ import (
 	"positivity-exchange/comms/later"
 	"positivity-exchange/resources/contain"
 	"positivity-exchange/resources/textfile"
+	"positivity-exchange/shard/notify"
 )
 
 const (
@@ -25,12 +27,16 @@ func Preview(text string) string {
 }
 
 // Notification returns the body of the notification for some messages. Identical lines are merged and shown with a count.
-func Notification(calls []comms.Call, withText bool) (body string) {
+func Notification(notices []notify.Notice, withText bool) (body string) {
 	defer contain.Recover(func() { body = "You have a new message" })
 	var lines []string
 	times := map[string]int{}
-	for _, call := range calls {
-		line := notificationLine(call, withText && call.Text != "")
+	isOrdinary := func(n notify.Notice) bool { return n.Reason == comms.ReasonAlways }
+	addressed := slices.DeleteFunc(slices.Clone(notices), isOrdinary)
+	ordinary := slices.DeleteFunc(slices.Clone(notices), func(n notify.Notice) bool { return !isOrdinary(n) })
+	for _, notice := range slices.Concat(addressed, ordinary) { // A busy room must not push a mention out of the lines.
+		notice.Text = Preview(notice.Text)
+		line := notificationLine(notice, withText && notice.Text != "")
 		if times[line]++; times[line] == 1 {
 			lines = append(lines, line)
 		}
@@ -50,8 +56,8 @@ func Notification(calls []comms.Call, withText bool) (body string) {
 
 // LinkedRoom returns the room that the notification for some messages links to: that of the newest one. It returns ""
 // if the notification hides that room's name.
-func LinkedRoom(calls []comms.Call, withText bool) string {
-	room := calls[len(calls)-1].Room
+func LinkedRoom(notices []notify.Notice, withText bool) string {
+	room := notices[len(notices)-1].Room
 	if !withText && comms.IsPrivate(room) && comms.RoomPeople(room) == nil {
 		return ""
 	}
@@ -59,33 +65,36 @@ func LinkedRoom(calls []comms.Call, withText bool) string {
 }
 
 // notificationLine returns the line for one message. Without withText, it also hides the name of a private room.
-func notificationLine(call comms.Call, withText bool) string {
-	if call.Reason == later.Reason {
+func notificationLine(notice notify.Notice, withText bool) string {
+	if notice.Reason == later.Reason {
 		if !withText {
-			return "Reminder: a message from " + call.By
+			return "Reminder: a message from " + notice.By
 		}
-		call.Reason = ""
-		return "Reminder: " + notificationLine(call, true)
+		notice.Reason = ""
+		return "Reminder: " + notificationLine(notice, true)
 	}
-	isConversation := comms.RoomPeople(call.Room) != nil
-	isGroup := group.HasName(call.Room) && call.Title == ""
-	room := "#" + cmp.Or(call.Title, comms.RoomTitle(call.Room, call.User))
+	isConversation := comms.RoomPeople(notice.Room) != nil
+	isGroup := group.HasName(notice.Room) && notice.Title == ""
+	room := "#" + cmp.Or(notice.Title, comms.RoomTitle(notice.Room, notice.User))
 	switch {
 	case isConversation && withText:
-		return call.By + ": " + call.Text
+		return notice.By + ": " + notice.Text
 	case isConversation:
-		return call.By + " sent you a direct message"
+		return notice.By + " sent you a direct message"
 	case isGroup && !withText:
-		return call.By + " sent you a group message"
+		return notice.By + " sent you a group message"
 	case isGroup:
-		return call.By + " in a group: " + call.Text
+		return notice.By + " in a group: " + notice.Text
 	case withText:
-		return call.By + " in " + room + ": " + call.Text
-	case comms.IsPrivate(call.Room):
+		return notice.By + " in " + room + ": " + notice.Text
+	case comms.IsPrivate(notice.Room):
 		room = "a private room"
 	}
-	if call.Reason == comms.ReasonReply || call.Reason == comms.ReasonThread {
-		return call.By + " replied in " + room
+	if notice.Reason == comms.ReasonAlways {
+		return notice.By + " posted in " + room
 	}
-	return call.By + " mentioned you in " + room
+	if notice.Reason == comms.ReasonReply || notice.Reason == comms.ReasonThread {
+		return notice.By + " replied in " + room
+	}
+	return notice.By + " mentioned you in " + room
 }

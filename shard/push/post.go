@@ -61,7 +61,7 @@ func (p Poster) Post(ctx context.Context, topic, notice string) error {
 func (p Poster) PostAbout(ctx context.Context, topic, notice, room string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, topic, strings.NewReader(notice))
 	if err != nil {
-		return &Failure{Host: "the push server", Reason: "the topic URL is invalid"}
+		return &Failure{Host: "the push server", Reason: "the topic URL is invalid", isInvalid: true}
 	}
 	if p.WebURL != "" {
 		request.Header.Set("Click", strings.TrimSuffix(p.WebURL+"/#"+url.PathEscape(room), "#"))

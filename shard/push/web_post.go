@@ -77,7 +77,7 @@ func (p *WebPoster) Check(endpoint string) error {
 func (p *WebPoster) Post(ctx context.Context, key accounts.PushKey, to *accounts.Subscription, m WebMessage) *Failure {
 	request, err := p.newRequest(ctx, key, to, m)
 	if err != nil {
-		return &Failure{Host: "the push service", Reason: "the subscription is invalid"}
+		return &Failure{Host: "the push service", Reason: "the subscription is invalid", isInvalid: true}
 	}
 	failure := p.send(request)
 	if failure != nil && failure.Gone {
@@ -143,7 +143,7 @@ func (p *WebPoster) send(request *http.Request) *Failure {
 	}
 	failure := &Failure{
 		Host: host, Reason: fmt.Sprintf("the server returns HTTP %d", status), serverDown: status >= 500, cause: a.reason,
-		Gone:   status == http.StatusNotFound || status == http.StatusGone,
+		Gone: status == http.StatusNotFound || status == http.StatusGone, isInvalid: rejectsContent(status),
 		remedy: "if this continues, affected users should turn notifications off and on again",
 	}
 	if status == http.StatusUnauthorized || status == http.StatusForbidden {

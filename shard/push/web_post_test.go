@@ -21,8 +21,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/notify"
 )
 
 // exampleBrowser has the keys of the example in section 5 of RFC 8291.
@@ -64,9 +64,9 @@ func TestEncryptionMatchesRFC8291(t *testing.T) {
 func TestLongMessagesFitAPush(t *testing.T) {
 	poster := NewWebPoster("https://chat.example.org", Hosts{}, nil)
 	for _, fill := range []string{"🎉<", "<", `"\`, "\x01", "\xff", "é", "a"} {
-		var calls []comms.Call
+		var calls []notify.Notice
 		for i := range 12 {
-			calls = append(calls, comms.Call{Room: "ops", By: fmt.Sprint("user", i), Text: Preview(strings.Repeat(fill, 2000))})
+			calls = append(calls, notify.Notice{Room: "ops", By: fmt.Sprint("user", i), Text: Preview(strings.Repeat(fill, 2000))})
 		}
 		m := WebMessage{Title: strings.Repeat("🎉", 64), Body: Notification(calls, true), Room: "ada+bob", Seq: 7}
 		request := must(poster.newRequest(t.Context(), newPushKey(), exampleBrowser("https://push.invalid/a"), m))
@@ -189,22 +189,23 @@ func TestWebPostHasASignedAndReusedToken(t *testing.T) {
 	}
 }
 
-func TestRetryRequiresThatNoTargetMayHaveAccepted(t *testing.T) {
-	soon, late := time.Unix(100, 0), time.Unix(200, 0)
-	limited := func(until time.Time) *Failure { return pausedFailure("a", answer{status: 429, retryAt: until}) }
+func TestFailuresAreRetriedUnlessThatIsUseless(t *testing.T) {
+	later := time.Unix(100, 0)
 	for name, test := range map[string]struct {
-		results []*Failure
-		want    time.Time
+		failure *Failure
+		retry   bool
+		at      time.Time
 	}{
-		"all are limited":   {[]*Failure{limited(late), limited(soon)}, soon},
-		"one accepts":       {[]*Failure{limited(late), nil}, time.Time{}},
-		"one rejects":       {[]*Failure{httpStatusFailure("b", answer{status: 403}), limited(late)}, late},
-		"one is down":       {[]*Failure{httpStatusFailure("b", answer{status: 500}), limited(late)}, time.Time{}},
-		"none is limited":   {[]*Failure{httpStatusFailure("b", answer{status: 403})}, time.Time{}},
-		"one has timed out": {[]*Failure{unreachableFailure("b", io.EOF), limited(late)}, time.Time{}},
+		"accepted":    {},
+		"gone":        {failure: &Failure{Gone: true}},
+		"too large":   {failure: httpStatusFailure("b", answer{status: 413})},
+		"limited":     {pausedFailure("a", answer{status: 429, retryAt: later}), true, later},
+		"wrong token": {failure: httpStatusFailure("b", answer{status: 403}), retry: true},
+		"down":        {failure: httpStatusFailure("b", answer{status: 500}), retry: true},
+		"timed out":   {failure: unreachableFailure("b", io.EOF), retry: true},
 	} {
-		if failure, got := Outcome(test.results); failure == "" || !got.Equal(test.want) {
-			t.Errorf("%s: got %q and a retry at %v, want %v", name, failure, got, test.want)
+		if got := test.failure.result(); got.Retry != test.retry || !got.RetryAt.Equal(test.at) {
+			t.Errorf("%s: got %+v, want a retry: %t at %v", name, got, test.retry, test.at)
 		}
 	}
 }

@@ -58,7 +58,12 @@ func PostersPin() (text string, fact comms.Fact) {
 	return s.Describe(fact.Value, comms.InWords).Record, fact
 }
 
-// IsReadPosition reports whether a setting of a personal room tells how far its user or bot has read.
+// FactNotified is a key prefix in a personal room, followed by the ID of an outlet for notifications; see package notify.
+// comms.CheckFact rejects the key, so no client can change it.
+const FactNotified = "notified."
+
+// IsReadPosition reports whether a setting of a personal room tells how far its user or bot has read, or was notified.
 func IsReadPosition(fact comms.Fact) bool {
-	return fact.TellsRead() || fact.Key == comms.FactSeen || strings.HasPrefix(fact.Key, comms.FactInbox)
+	isCursor := strings.HasPrefix(fact.Key, comms.FactInbox) || strings.HasPrefix(fact.Key, FactNotified)
+	return fact.TellsRead() || fact.Key == comms.FactSeen || isCursor
 }

@@ -48,7 +48,7 @@ type Shard interface {
 	Served() func(partition int) bool
 	// Replace stores the next version of an entry. It fails if its author or another shard has changed the entry.
 	Replace(ctx context.Context, user string, entry, next schedule.Entry) error
-	// Remind pushes a user's due reminders, at most once.
+	// Remind has a user's due reminders pushed.
 	Remind(ctx context.Context, user string, due []later.Entry) error
 }
 

@@ -6,7 +6,6 @@ import (
 	"hash/maphash"
 	"maps"
 	"slices"
-	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/attention"
@@ -28,29 +27,6 @@ func (n *names) add(user string, seq uint64) {
 	key := maphash.String(n.seed, user)
 	span := n.spans[key]
 	n.spans[key] = comms.Span{min(cmp.Or(span[0], seq), seq), max(span[1], seq)}
-}
-
-// Involved returns the root of the thread that contains a reply, and those of users whom that thread may involve. It may
-// return ErrIndexing.
-func (room Room) Involved(
-	ctx context.Context, reply uint64, users []string, isPrivateServer bool, deadline time.Time,
-) (root uint64, involved map[string]bool, err error) {
-	r := room.threadReader(deadline)
-	defer r.close()
-	if root, err = r.root(ctx, reply); err != nil {
-		return 0, nil, err
-	}
-	names, err := r.names(ctx, root, isPrivateServer)
-	if err != nil {
-		return 0, nil, err
-	}
-	involved = map[string]bool{}
-	for _, user := range users {
-		if names.span(user) != (comms.Span{}) {
-			involved[user] = true
-		}
-	}
-	return root, involved, nil
 }
 
 // names returns the names of a complete thread. It reads only the messages that are new or have changed.

@@ -20,6 +20,7 @@ type UnreadQuery struct {
 	comms.UnreadQuery
 	Reader       attention.Reader
 	IsDirect     bool
+	OnlyMessages bool // a change of the reader's role is no item
 	ThreadsSince int64
 	MaxItems     int
 	Deadline     time.Time
@@ -49,6 +50,26 @@ func (room Room) Unread(ctx context.Context, q UnreadQuery) (comms.RoomUnread, e
 	}
 	u.News = u.News.Union().Within(comms.Span{1, u.To})
 	return u.RoomUnread, nil
+}
+
+// FirstSince returns the first sequence number from first on whose record is not older than a time in Unix milliseconds, or
+// else the one after the room's end. It assumes that times ascend. It may return ErrIndexing.
+func (room Room) FirstSince(ctx context.Context, first uint64, since int64, deadline time.Time) (uint64, error) {
+	r := recordReader{reader: reader{Room: room}, deadline: deadline}
+	low, high := max(first, room.First), room.Last+1
+	for probe := low; low < high; probe = low + (high-low)/2 { // Usually the first record is recent enough.
+		r.loadSize = 0
+		e, err := r.entry(ctx, probe)
+		switch {
+		case err != nil:
+			return 0, err
+		case e.Time >= since:
+			high = probe
+		default:
+			low = probe + 1
+		}
+	}
+	return low, nil
 }
 
 // unreadScan is the state of one call of Unread.
@@ -99,6 +120,9 @@ func (u *unreadScan) examine(ctx context.Context, rec comms.Record) (err error) 
 		if message, err = u.record(ctx, seq); err != nil {
 			return err
 		}
+	}
+	if u.q.OnlyMessages && !u.q.Reader.Heeds(message) {
+		return nil
 	}
 	reason := u.q.Reader.ReasonAt(u.q.Level, message, u.q.IsDirect)
 	if message.Seq != rec.Seq && reason != comms.ReasonMention {

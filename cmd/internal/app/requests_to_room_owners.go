@@ -23,7 +23,7 @@ func (m *node) requestStep(ctx context.Context, step comms.SetFact) error {
 	return m.peers.SetFact(ctx, m.ownerAddrFunc(step.Room), step)
 }
 
-// requestPush notifies the shard that owns a user's personal room of a message for that user, for push notifications.
+// requestPush sends a comms.Call to the shard that owns a user's personal room.
 func (m *node) requestPush(ctx context.Context, call comms.Call) error {
 	return m.peers.RequestPush(ctx, m.ownerAddrFunc(comms.PersonalRoom(call.User)), call)
 }

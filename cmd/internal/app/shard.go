@@ -64,7 +64,7 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 		Log: log, Gossip: m.cluster,
 		Monitor: m.liveness, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Accounts: m.accounts.Directory,
 		ChangeAccount: m.changeAccount, InviteMember: m.inviteMember, SendPush: m.requestPush, RequestStep: m.requestStep,
-		Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom,
+		Nodes: m.peers, Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom,
 		Health: m.health, Logger: m.logger, DescribeSettings: m.describeSettings,
 		Index:     searchindex.Options{Dir: cmp.Or(cfg.Data, os.TempDir()), DiskSpace: sqlitelog.DiskSpace},
 		Ownership: ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},

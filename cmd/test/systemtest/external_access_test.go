@@ -125,6 +125,8 @@ func externalRequests() []externalRequest {
 		{"both", "no", comms.Yield{Name: "s1", Boot: "b"}},
 		{"both", "no", comms.Offer{}},
 		{"both", "no", comms.WatchRooms{}},
+		{"both", "no", comms.RoomsChanged{Rooms: []string{publicRoom}}},
+		{"both", "no", comms.FindUnread{User: "olga", Room: publicRoom}},
 		{"both", "no", comms.Call{User: "eve", Room: publicRoom, By: "olga", Add: true}},
 		{"both", "no", comms.Forward{From: "127.0.0.1", URL: "http://localhost", Sig: "x"}},
 		{"shard", "yes", comms.JoinRoom{Room: "@eve", After: &comms.Position{}}},

@@ -3,15 +3,10 @@ package accounts
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
-	"unicode"
 
 	"positivity-exchange/comms"
 )
-
-// maxNotified is the maximum number of users that one message can send push notifications to.
-const maxNotified = 20
 
 // PushTarget returns a user's ntfy topic. It is zero if there is none or the account is blocked or expired.
 func (d *Directory) PushTarget(name string) comms.Phone {
@@ -39,25 +34,6 @@ func (d *Directory) PushUsers() []string {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return slices.Collect(maps.Keys(d.pushUsers))
-}
-
-// PushCandidates returns the users with push notifications whose names occur as words in text. It is a fast prefilter for
-// comms.Mentions.
-func (d *Directory) PushCandidates(text string) (users []string) {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	for word := range strings.FieldsFuncSeq(text, isWordSeparator) {
-		if user := strings.ToLower(word); d.pushUsers[user] && len(users) < maxNotified && !slices.Contains(users, user) {
-			users = append(users, user)
-		}
-	}
-	return users
-}
-
-// isWordSeparator reports whether r cannot be part of a name, or of a longer word that contains one. Letters of
-// other scripts than Latin may touch an @name; see comms.Mentions.
-func isWordSeparator(r rune) bool {
-	return r != '-' && !unicode.Is(unicode.Latin, r) && !unicode.IsDigit(r)
 }
 
 // indexPushTarget updates d.pushUsers after a change to an account.

@@ -1,9 +1,7 @@
 package accounts
 
 import (
-	"slices"
 	"testing"
-	"time"
 
 	"positivity-exchange/comms"
 )
@@ -43,40 +41,6 @@ func TestPushTargetPermissions(t *testing.T) {
 			if got := d.PushTarget("ada"); got != test.phone {
 				t.Errorf("%s: push target is %+v, want %+v", test.what, got, test.phone)
 			}
-		}
-	}
-}
-
-// Each user with a push target whose name appears as a word is listed once.
-func TestPushCandidatesAreMentionedUsers(t *testing.T) {
-	d := New()
-	for _, user := range []string{"ada", "bob", "x-1"} {
-		if err := applyChanges(t, d, comms.ChangeName{User: user, Do: comms.ClaimName, Key: user}, comms.ChangeName{User: user, Do: comms.SetPhone, Key: user, Value: "https://ntfy.sh/t"}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for text, want := range map[string][]string{
-		"": nil, "adam, canada, ada-2, adaé": nil, "eve: look": nil,
-		"@Ada's turn, bob! ada?": {"ada", "bob"}, "l’ada (x-1) x": {"ada", "x-1"},
-		"请@adaさん _@bob_": {"ada", "bob"},
-	} {
-		if got := d.PushCandidates(text); !slices.Equal(got, want) {
-			t.Errorf("%q calls %q, want %q", text, got, want)
-		}
-	}
-}
-
-// This measures the cost per message when 1,000 users have push targets.
-func BenchmarkPushCandidates(b *testing.B) {
-	d, now := New(), time.Now().UnixMilli()
-	for i := range 1000 {
-		e := Entry{Name: "user" + string(rune('a'+i/26/26)) + string(rune('a'+i/26%26)) + string(rune('a'+i%26)), Claimed: true, Since: now, Phone: comms.Phone{URL: "https://ntfy.sh/t"}}
-		d.applyFact(comms.Fact{Key: e.Name, Value: e.encode()}, 0)
-	}
-	const text = "the build of yesterday is green again, thanks to whoever has found that it was the clock of the second machine"
-	for b.Loop() {
-		if d.PushCandidates(text) != nil {
-			b.Fatal("unexpected push candidate")
 		}
 	}
 }

@@ -1,9 +1,10 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"syscall"
+	"fmt"
 	"time"
 
 	"positivity-exchange/comms"
@@ -24,27 +25,49 @@ var errOwnerUnavailable = &comms.Error{Code: comms.CodeNotReady, Message: "the a
 // shard's likely address. The error is a *comms.Error.
 func (p *Pool) ChangeName(ctx context.Context, owner func() string, change comms.ChangeName) error {
 	change.Tag = comms.NewSessionID()
-	return p.callOwner(ctx, owner, change, func(error) bool { return true })
+	_, err := p.callOwner(ctx, owner, change)
+	return err
 }
 
 // SetFact sends a change of a room setting to the shard that owns the room. The owner function returns that shard's
 // likely address.
 func (p *Pool) SetFact(ctx context.Context, owner func() string, set comms.SetFact) error {
 	set.Tag = comms.NewSessionID()
-	return p.callOwner(ctx, owner, set, func(error) bool { return true })
+	_, err := p.callOwner(ctx, owner, set)
+	return err
 }
 
-// RequestPush sends a push notification request to the shard that owns the user's personal room. The owner function
-// returns that shard's likely address. To avoid duplicate notifications, it retries only if no shard can have
-// accepted the request.
+// RequestPush sends a comms.Call to the shard that owns the user's personal room. The owner function returns that shard's
+// likely address.
 func (p *Pool) RequestPush(ctx context.Context, owner func() string, call comms.Call) error {
 	call.Tag = comms.NewSessionID()
-	return p.callOwner(ctx, owner, call, func(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) })
+	_, err := p.callOwner(ctx, owner, call)
+	return err
+}
+
+// FindUnread asks the shard that owns a room for a user's unread messages. The owner function returns that shard's likely
+// address.
+func (p *Pool) FindUnread(ctx context.Context, owner func() string, find comms.FindUnread) (comms.RoomUnread, error) {
+	find.Tag = comms.NewSessionID()
+	response, err := p.callOwner(ctx, owner, find)
+	if errors.Is(err, errOwnerUnavailable) {
+		err = errors.New("the room's shard is unavailable")
+	}
+	if list, _ := response.(comms.UnreadList); len(list.Rooms) == 1 {
+		return list.Rooms[0], nil
+	}
+	return comms.RoomUnread{}, cmp.Or(err, fmt.Errorf("unexpected response %T", response))
+}
+
+// AnnounceRooms tells the shard at addr that rooms have new records.
+func (p *Pool) AnnounceRooms(ctx context.Context, addr string, rooms []string) error {
+	_, err := p.Call(ctx, addr, comms.RoomsChanged{Rooms: rooms, Tag: comms.NewSessionID()})
+	return err
 }
 
 // callOwner sends a command to the shard that owns a room, following redirects and retrying until it succeeds, fails
-// permanently or times out. After a transport error, it retries only if canRetry returns true.
-func (p *Pool) callOwner(ctx context.Context, owner func() string, command comms.Command, canRetry func(error) bool) error {
+// permanently or times out. The command must be idempotent.
+func (p *Pool) callOwner(ctx context.Context, owner func() string, command comms.Command) (comms.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
 	addr := ""
@@ -57,18 +80,15 @@ func (p *Pool) callOwner(ctx context.Context, owner func() string, command comms
 		if ok && !comms.Retryable(refused.Code) {
 			// Copy the error without its tag and room, which belong to this node's request to the shard and not to the
 			// caller's request.
-			return &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry, Reason: refused.Reason}
+			return nil, &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry, Reason: refused.Reason}
 		}
-		if _, done := response.(comms.Done); done {
-			return nil
+		redirect, isRedirect := response.(comms.Redirect)
+		if err == nil && !isRedirect {
+			return response, nil
 		}
-		if err != nil && refused == nil && addr != "" && !canRetry(err) {
-			return err
-		}
-		redirect, _ := response.(comms.Redirect)
 		addr = redirect.Addr
 		if ctxtime.Sleep(ctx, ownerRetryDelay) != nil {
-			return errOwnerUnavailable
+			return nil, errOwnerUnavailable
 		}
 	}
 }

@@ -20,14 +20,14 @@ func (w *team) act() {
 	if w.oneIn(10) {
 		w.moveShards()
 	}
-	if d := pick(w, w.devices); w.oneIn(3) {
+	if d := pick(w, w.devices); w.oneIn(3) && d.user != w.absent {
 		w.toggle(d)
 	}
 	r := pick(w, slices.Concat(w.rooms, w.rooms[:2], w.rooms[:1]))
-	if len(r.members) == 0 {
+	if len(w.present(r.users())) == 0 {
 		return
 	}
-	d := w.device(pick(w, r.users()))
+	d := w.device(pick(w, w.present(r.users())))
 	switch n := w.rng.IntN(100); {
 	case n < 32:
 		w.post(d, r, 1+w.rng.IntN(3))
@@ -55,7 +55,7 @@ func (w *team) act() {
 	case n < 95:
 		w.startConversation(d, pick(w, w.users))
 	default:
-		d = w.device(pick(w, w.users))
+		d = w.device(pick(w, w.present(w.users)))
 		w.joinOrLeave(d, pick(w, w.rooms[1:3]))
 	}
 	if !w.oneIn(4) {
@@ -72,15 +72,17 @@ func (w *team) moveShards() {
 	case len(shards) <= 2, len(shards) == 3 && w.oneIn(3):
 		w.t.Log("a shard joins")
 		w.cluster.start(fmt.Sprint("s", len(w.cluster.processes)), membership.RoleShard, "")
-	case w.oneIn(3):
+	case w.isGentle, w.oneIn(3):
 		w.t.Logf("%s leaves", p.name)
 		p.cancel()
 	case w.oneIn(3):
 		w.t.Logf("%s is killed with its machine", p.name)
 		p.powerOff()
+		w.crashedAt = append(w.crashedAt, time.Now())
 	default:
 		w.t.Logf("%s is killed", p.name)
 		p.kill()
+		w.crashedAt = append(w.crashedAt, time.Now())
 	}
 }
 
@@ -131,7 +133,7 @@ func (w *team) restartGateway(d *device) {
 
 // leaveUnattended checks that a mention that arrives on a screen stays marked on another device until the user acts.
 func (w *team) leaveUnattended(d *device, r *modelRoom) {
-	sender := pick(w, r.users())
+	sender := pick(w, w.present(r.users()))
 	if sender == d.user {
 		return
 	}
@@ -146,7 +148,8 @@ func (w *team) leaveUnattended(d *device, r *modelRoom) {
 	defer func() { d.isUnattended = false }()
 	from, p := w.device(sender), &post{author: sender}
 	w.open(from, r)
-	w.write(from, r, 1, func() { from.run("@%s are you there?", d.user) })
+	text := w.number(p)
+	w.write(from, r, 1, func() { from.run("%s @%s are you there?", text, d.user) })
 	p.seq, r.posts = r.head, append(r.posts, p)
 	p.setMentions([]string{d.user}, p.seq)
 	hasItem := func(d *device) bool {
@@ -257,10 +260,16 @@ func (w *team) write(d *device, r *modelRoom, n int, send func()) (records []cli
 	return d.stored
 }
 
-// text returns a new text, and the users whom it mentions.
-func (w *team) text(mentionsOneIn int) (text string, mentioned []string) {
+// number returns the beginning of a new text for a message, which identifies it.
+func (w *team) number(p *post) string {
 	w.written++
-	text = fmt.Sprint("text ", w.written)
+	w.postOf[w.written] = p
+	return fmt.Sprint("text ", w.written)
+}
+
+// text returns a new text for a message, and the users whom it mentions.
+func (w *team) text(p *post, mentionsOneIn int) (text string, mentioned []string) {
+	text = w.number(p)
 	for _, user := range w.users {
 		if w.oneIn(mentionsOneIn) {
 			text, mentioned = text+" @"+user, append(mentioned, user)
@@ -291,8 +300,9 @@ func (w *team) post(d *device, r *modelRoom, n int) {
 	var mentioned [][]string
 	records := w.write(d, r, n, func() {
 		for range n {
-			text, users := w.text(8 + n)
-			p, pending := &post{author: d.user}, client.Pending{Room: r.name, Content: text}
+			p := &post{author: d.user}
+			text, users := w.text(p, 8+n)
+			pending := client.Pending{Room: r.name, Content: text}
 			if target := w.pickPost(r, func(*post) bool { return true }); target != nil && w.oneIn(2+n/20) {
 				p.target, p.inThread = pick(w, []*post{target, target.root(), target.root()}), !r.isDirect() && !w.oneIn(4)
 				pending = state.AsReply(pending, comms.Answer{User: p.target.author, Seq: p.target.seq})
@@ -314,13 +324,15 @@ func (w *team) post(d *device, r *modelRoom, n int) {
 // postLong sends a message in two parts.
 func (w *team) postLong(d *device, r *modelRoom) {
 	w.open(d, r)
-	end, mentioned := w.text(2)
-	text := strings.Repeat("a line\n", comms.MaxContent/6) + end
+	p := &post{author: d.user, isLong: true}
+	line := w.number(p) + "\n"
+	end, mentioned := w.text(p, 2)
+	text := strings.Repeat(line, comms.MaxContent*7/6/len(line)) + end
 	records := w.write(d, r, 2, func() {
 		d.Post(client.Pending{Room: r.name, Content: text})
 		d.draw()
 	})
-	p := &post{seq: records[0].Seq, author: d.user, isLong: true}
+	p.seq = records[0].Seq
 	p.setMentions(mentioned, p.seq)
 	r.posts = append(r.posts, p)
 	w.t.Logf("%s posts %s %d, which is long and ends with %q", d, r.name, p.seq, end)
@@ -334,7 +346,8 @@ func (w *team) edit(d *device, r *modelRoom) {
 	}
 	w.open(d, r)
 	p.version++
-	text, mentioned := w.text(3)
+	p.hasKeyword, p.hasTeam = false, false
+	text, mentioned := w.text(p, 3)
 	line := fmt.Sprintf("/edit #%d %s %s", p.seq, text, strings.Repeat(editMark, p.version))
 	if w.oneIn(3) {
 		line, mentioned, p.isDeleted = fmt.Sprintf("/delete #%d", p.seq), nil, true

@@ -12,14 +12,16 @@ import (
 
 // post is a message as its author meant it.
 type post struct {
-	seq       uint64
-	author    string
-	target    *post // the message that it replies to, or nil
-	inThread  bool
-	isLong    bool // it is stored in two parts, and the second has the mentions
-	isDeleted bool
-	version   int                // number of edits
-	mentions  map[string]mention // by user
+	seq        uint64
+	author     string
+	target     *post // the message that it replies to, or nil
+	inThread   bool
+	isLong     bool // it is stored in two parts, and the second has the mentions
+	isDeleted  bool
+	hasKeyword bool
+	hasTeam    bool               // it mentions the members of #tea
+	version    int                // number of edits
+	mentions   map[string]mention // by user
 }
 
 // mention records when a name was added to a message.

@@ -54,12 +54,18 @@ type team struct {
 	devices []*device
 	rooms   []*modelRoom
 	written int // number of texts so far, which makes each unique
+
+	postOf    map[int]*post // by the number in one of its texts
+	absent    string        // the user who does nothing, and whose devices are off; may be empty
+	isGentle  bool          // no shard is killed
+	crashedAt []time.Time
+	onStep    func() // called while the devices run; may be nil
 }
 
 // newTeam starts a cluster. All users are in #general, all but one in #tea, and all but another in a private room.
 func newTeam(t *testing.T, seed uint64, changes ...func(*cluster)) *team {
 	w := &team{t: t, cluster: startOnSQLite(t, seed, changes), users: []string{"ada", "bob", "eve", "kim"}}
-	w.rng = w.cluster.rng(0)
+	w.rng, w.postOf = w.cluster.rng(0), map[int]*post{}
 	t.Cleanup(func() {
 		for _, d := range w.running("") {
 			d.stop()
@@ -136,6 +142,11 @@ func (w *team) running(user string) []*device {
 	})
 }
 
+// present returns users without the absent one.
+func (w *team) present(users []string) []string {
+	return slices.DeleteFunc(slices.Clone(users), func(user string) bool { return user == w.absent })
+}
+
 // device returns one of a user's running devices, and starts one if there is none.
 func (w *team) device(user string) *device {
 	if len(w.running(user)) == 0 {
@@ -152,6 +163,9 @@ func (w *team) await(what string, holds func() bool) {
 	err := w.cluster.waitFor(what, patience, func() bool {
 		for _, d := range w.running("") {
 			d.step()
+		}
+		if w.onStep != nil {
+			w.onStep()
 		}
 		return holds()
 	})

@@ -32,6 +32,7 @@ type cluster struct {
 	sharedLog   roomlog.Log // replaces store, unless it is nil
 	hasAccounts bool        // users can register
 	push        push.Poster
+	pushDelay   time.Duration
 	failsSteps  atomic.Bool // the steps of scheduled messages fail temporarily
 	doubtsClock atomic.Bool // all shards find their clocks contradicted
 
