@@ -82,7 +82,7 @@ func serveConn(t *testing.T, conn *comms.Conn, boot string, answer func(comms.Co
 			if err := keys.Check(hello.Ticket, comms.AsMember, hello.User, time.Now()); err != nil {
 				t.Errorf("a member's ticket: %v", err)
 			}
-			conn.WriteEvent(comms.Welcome{Version: 1, User: hello.User, Role: "shard", Name: "s1", Boot: boot})
+			conn.WriteEvent(comms.Welcome{Version: 1, User: hello.User, Role: "shard", Name: "s1", Boot: boot, Release: boot})
 			continue
 		}
 		conn.WriteEvent(answer(c)...)
@@ -381,4 +381,17 @@ func TestConcurrentUntaggedCallsAreMatchedByOrder(t *testing.T) {
 		}
 		wg.Wait()
 	})
+}
+
+// The fake shard reports its boot ID as its release.
+func TestOlderShardGetsNoCommandThatItLacks(t *testing.T) {
+	s, p := serve(t, "0.13.0", func(c comms.Command) []comms.Event {
+		t.Errorf("the shard got %+v", c)
+		return nil
+	}), peer.NewPool(keys, "s2", "boot-2", nil)
+	defer p.Close()
+	_, err := p.FindUnread(t.Context(), func() string { return s.addr }, comms.FindUnread{User: "ada", Room: "go"})
+	if announced := p.AnnounceRooms(t.Context(), s.addr, []string{"go"}); err == nil || announced == nil {
+		t.Errorf("got %v and %v, want two errors", err, announced)
+	}
 }
