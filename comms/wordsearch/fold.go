@@ -67,6 +67,8 @@ var replacements = map[rune]string{
 	'“': `"`, '”': `"`, '„': `"`, '‟': `"`, '«': `"`, '»': `"`,
 	'‐': "-", '–': "-", '—': "-", '−': "-",
 	'\u0640': "", // the Arabic tatweel only stretches a word
+	// Persian and Urdu keyboards have their own forms of yeh, kaf and heh.
+	'\u06cc': "\u064a", '\u0649': "\u064a", '\u06a9': "\u0643", '\u06d5': "\u0647", '\u06c1': "\u0647",
 }
 
 // appendDecomposed is appendRune without the table.
@@ -78,6 +80,8 @@ func appendDecomposed(dst []byte, r rune) []byte {
 			if letter, _ := utf8.DecodeLastRune(dst); !isAccent(letter, part) {
 				dst = utf8.AppendRune(dst, part)
 			}
+		case unicode.IsDigit(part) && unicode.Is(unicode.Arabic, part): // Both sets of ten start at a multiple of 16.
+			dst = append(dst, '0'+byte(part%16))
 		default:
 			part = unicode.ToLower(unicode.ToUpper(part)) // The detour maps ı to i, and ς to σ.
 			if replacement, ok := replacements[part]; ok {

@@ -147,7 +147,7 @@ func (t *term) matchRest(text []byte, at int) int {
 		}
 		at += len(word)
 	}
-	if next, _ := utf8.DecodeRune(text[at:]); continuesLetter(next) || t.whole && !isBoundary(text, at) {
+	if next, _ := utf8.DecodeRune(text[at:]); changesLetter(next) || t.whole && !isBoundary(text, at) {
 		return -1
 	}
 	return at
@@ -170,6 +170,13 @@ func isWordRune(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) 
 // continuesLetter reports whether r is the rest of a decomposed letter or Korean syllable.
 func continuesLetter(r rune) bool {
 	return r >= '\u0300' && (unicode.Is(unicode.Mn, r) || r >= '\u1160' && r <= '\u11ff')
+}
+
+// changesLetter reports whether r makes the preceding letter another one, as in й, が and 한. A vowel sign or a tone
+// mark, as in Hindi and Thai, only continues the word.
+func changesLetter(r rune) bool {
+	const voiced, semiVoiced = '\u3099', '\u309a'
+	return r >= '\u0300' && r <= '\u036f' || r == voiced || r == semiVoiced || r >= '\u1160' && r <= '\u11ff'
 }
 
 // isUnspaced reports whether r belongs to a script that does not put spaces between all words.
