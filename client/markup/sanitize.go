@@ -4,6 +4,9 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/rivo/uniseg"
+
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
 )
 
@@ -20,6 +23,25 @@ func Clean(s string) string { return clean(s, strings.Repeat(" ", tabWidth)) }
 
 // CleanMessage is like Clean for text that may have several lines.
 func CleanMessage(s string) string { return Clean(textformat.NormalizeBreaks(s)) }
+
+// CleanTextOf is CleanMessage for a text of r. In a program's output, tabs align columns as they did in its terminal.
+func CleanTextOf(r comms.Record, text string) string {
+	if !strings.Contains(text, "\t") || !IsOutput(r) {
+		return CleanMessage(text)
+	}
+	const tabStop = 8
+	var aligned strings.Builder
+	for line := range strings.Lines(CleanKeepingTabs(text)) {
+		for cell := range strings.SplitAfterSeq(line, "\t") {
+			cell, hasTab := strings.CutSuffix(cell, "\t")
+			aligned.WriteString(cell)
+			if hasTab {
+				aligned.WriteString(strings.Repeat(" ", tabStop-uniseg.StringWidth(cell)%tabStop))
+			}
+		}
+	}
+	return aligned.String()
+}
 
 // CleanKeepingTabs is like CleanMessage for text that users may copy.
 func CleanKeepingTabs(s string) string { return clean(textformat.NormalizeBreaks(s), "\t") }

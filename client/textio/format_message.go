@@ -19,7 +19,7 @@ func FormatWithPrefix(before, user, text string) string {
 // FormatRecord sanitizes a message and begins every line with before and the author, so that a continuation line cannot
 // impersonate another user. It formats a /me action as the full-screen client does.
 func FormatRecord(before, user string, r comms.Record) string {
-	name, text := OneLine(user), markup.CleanMessage(r.Content)
+	name, text := OneLine(user), markup.CleanTextOf(r, r.Content)
 	author := before + name + ": "
 	first := author
 	if what, ok := markup.ActionOf(r, text); ok {

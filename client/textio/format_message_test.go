@@ -28,3 +28,11 @@ func TestProgramOutputIsNoAction(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestOutputKeepsItsColumns(t *testing.T) {
+	output := comms.Record{Content: "ok\tpkg\t1s\nFAIL 語\ta\t2s", Fields: `"literal":true`}
+	want := "ci: ok      pkg     1s\nci: FAIL 語 a       2s"
+	if got := FormatRecord("", "ci", output); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"positivity-exchange/client/parts"
@@ -35,10 +36,11 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 	if err == nil && start[0] >= 0xfe { // Only UTF-16 needs decoding, which would delay a short first line.
 		in = bufio.NewReader(textfile.NewLenientReader(in))
 	}
-	shown := lineReader{in: bufio.NewReader(textfile.NewCRReader(in))}
+	in = bufio.NewReader(textfile.NewCRReader(in))
+	shown := lineReader{in: in}
 	for line := (InputLine{Number: 1}); ; {
 		if err == nil {
-			hasArrived := shown.in.Buffered() > 0
+			hasArrived := in.Buffered() > 0
 			line.Text, line.More, err = shown.next()
 			if !hasArrived {
 				line.At = time.Now()
@@ -61,11 +63,32 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 	}
 }
 
+// Displayed is ReadLines for a complete text, of any length. It keeps a final line end.
+func Displayed(output string) string {
+	isControl := func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' || r == '\ufeff' }
+	if !strings.ContainsFunc(output, isControl) {
+		return output
+	}
+	output = textfile.ConvertCR(output)
+	shown := lineReader{in: strings.NewReader(output)}
+	var text strings.Builder
+	for line, more, err := shown.next(); err == nil; line, more, err = shown.next() {
+		text.WriteString(line)
+		if !more {
+			text.WriteByte('\n')
+		}
+	}
+	if strings.HasSuffix(output, "\n") {
+		return text.String()
+	}
+	return strings.TrimSuffix(text.String(), "\n")
+}
+
 // lineReader reads lines as a terminal would show them. It interprets the controls that progress output uses:
 // carriage return, backspace, and the sequences that erase or move within a line. It removes all other escape
 // sequences.
 type lineReader struct {
-	in          *bufio.Reader
+	in          io.RuneScanner
 	text        []byte // the visible text of the current line
 	atLineStart bool   // the next character replaces the whole line
 	back        int    // how many characters the cursor is before the end of the line; the next character written replaces them

@@ -54,11 +54,16 @@ func TestReadLinesInterpretsControlSequences(t *testing.T) {
 		"NUL after CR":                   {"o\x00k\x00\r\x00\n", "o�k��"},
 		"bytes that are no text":         {"caf\xe9\n\xff\xfe\xfd!\n\xc3", "caf�|���!|�"},
 		"control characters":             {"a\x00b\a\x7f\u0085c\n", "a�b���c"},
+		"a saved cursor":                 {"\x1b7\x1b[?25l\x1b83 packages\n", "3 packages"},
 		"a form feed":                    {"\fpage 2\n", " page 2"},
 		"a mark":                         {"\ufeffone\ntwo\n\ufeffthree of the next file\n", "one|two|three of the next file"},
 		"a replacement character itself": {"a�b\n", "a�b"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			got := strings.TrimSuffix(Displayed(c.input), "\n")
+			if want := strings.ReplaceAll(c.want, "|", "\n"); utf8.ValidString(c.input) && got != want {
+				t.Errorf("as one text: got %q, want %q", got, want)
+			}
 			for way, from := range map[string]io.Reader{"at once": strings.NewReader(c.input), "byte by byte": iotest.OneByteReader(strings.NewReader(c.input))} {
 				lines, err := readAll(t, from)
 				var got []string

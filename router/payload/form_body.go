@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"positivity-exchange/client/textio"
 	"positivity-exchange/resources/textfile"
 )
 
@@ -67,7 +68,7 @@ func unwrapForm(req *http.Request, body []byte) (c content, err error) {
 		c.fields = slices.Delete(c.fields, i, i+1)
 	}
 	for _, field := range c.fields {
-		field.text = applyTerminalControls(field.text)
+		field.text = textio.Displayed(field.text)
 	}
 	return c, err
 }
@@ -208,9 +209,9 @@ func readMultipart(body []byte, boundary, charset string) (c content, err error)
 		case name == "" || isPayload(field) && repairJSON(text) != nil:
 			c.fields = append(c.fields, field)
 		case strings.Contains(text, fence):
-			c.files, c.hasUnfencedFile = append(c.files, name+":\n"+applyTerminalControls(text)), true
+			c.files, c.hasUnfencedFile = append(c.files, name+":\n"+textio.Displayed(text)), true
 		default:
-			c.files = append(c.files, name+":\n"+fenced(cmp.Or(applyTerminalControls(text), "(empty)")))
+			c.files = append(c.files, name+":\n"+fenced(cmp.Or(textio.Displayed(text), "(empty)")))
 		}
 		hasText = hasText || isText
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+
+	"positivity-exchange/client/textio"
 )
 
 // maxCommits is how many commits of a push are listed.
@@ -103,7 +105,7 @@ func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 	}
 	json.Unmarshal(body, &e.fields) //nolint:errcheck // fields with an unexpected type stay empty
 	if text := e.describe(kind); text != "" {
-		n.Text = joinNonBlank(" ", bold(oneLine(where)), markdownToMarkup(applyTerminalControls(text)))
+		n.Text = joinNonBlank(" ", bold(oneLine(where)), markdownToMarkup(textio.Displayed(text)))
 	}
 	n.Quiet = n.Text == ""
 	return true

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"positivity-exchange/client/textio"
 )
 
 // Limits on the structure of a body. A small value costs far more memory than its bytes, so the size limit is not enough.
@@ -83,7 +85,8 @@ func (p *parser) parse(depth int) (*value, error) {
 	token, err := p.Token()
 	switch token := token.(type) {
 	case string:
-		return &value{kind: kindString, text: applyTerminalControls(token)}, nil
+		// Each value is filtered separately, because a carriage return must not erase the label in front of it.
+		return &value{kind: kindString, text: textio.Displayed(token)}, nil
 	case json.Number:
 		return &value{kind: kindNumber, text: token.String()}, nil
 	case bool:
@@ -117,7 +120,7 @@ func (p *parser) parseItems(v *value, depth int) (*value, error) {
 		if err != nil {
 			return nil, err
 		}
-		item.key = applyTerminalControls(key)
+		item.key = textio.Displayed(key)
 		v.items = append(v.items, item)
 	}
 	_, err := p.Token() // the closing bracket

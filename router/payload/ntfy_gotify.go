@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"positivity-exchange/client/textio"
 )
 
 // pushNotification is a notification in the shape that ntfy and Gotify use.
@@ -110,7 +112,7 @@ func ntfyField(req *http.Request, names ...string) string {
 			if decoded, err := new(mime.WordDecoder).DecodeHeader(value); err == nil {
 				value = decoded
 			}
-			return applyTerminalControls(value)
+			return textio.Displayed(value)
 		}
 	}
 	return ""

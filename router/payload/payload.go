@@ -18,6 +18,8 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+
+	"positivity-exchange/client/textio"
 )
 
 // Notice is the content of a webhook request.
@@ -88,7 +90,7 @@ func (n *Notice) readBody(req *http.Request, body []byte) error {
 			return err
 		}
 	}
-	n.Text = collapseBlankLines(sanitizeAndRedact(n.Text, secrets))
+	n.Text = trimBlankLines(sanitizeAndRedact(n.Text, secrets), n.Literal)
 	return nil
 }
 
@@ -98,7 +100,7 @@ func (c *content) display(req *http.Request, root *value, raw []byte) string {
 	form := &value{kind: kindObject, items: c.fields}
 	var text string
 	if raw == nil {
-		text = applyTerminalControls(c.text)
+		text = textio.Displayed(c.text)
 	} else if text = readChat(req, root); text == "" {
 		text = formatUnknownJSON(raw)
 	}

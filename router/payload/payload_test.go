@@ -44,7 +44,7 @@ func samples() []struct{ tool, head, body, want string } {
 		{"curl -d with a sign of a form", "/hook/S" + form, "a=b", "a=b"},
 		{"make | curl -T -", "/hook/S", "\x1b[31mError 1\x1b[0m\r\n  see a.go\r\n\r\n\r\n\r\nend\n", "Error 1\n  see a.go\n\nend"},
 		{"a progress line with a link", "/hook/S", "10%\r99%\r\x1b]8;;http://x\x1b\\done\x1b]8;;\x1b\\\x1b(B\r\nbye", "done\nbye"},
-		{"a log with a hole", "/hook/S", "ab\x00c", "abc"},
+		{"a log with a hole", "/hook/S", "ab\x00c", "ab\ufffdc"},
 		{"curl -d JSON", "/hook/S" + form, `{"text":"hi"}`, "hi"},
 		{"curl --data-urlencode payload=", "/hook/S" + form, "payload=%7B%22text%22%3A%22a+b%22%7D", "a b"},
 		{"curl -F", "/message\nContent-Type: multipart/form-data; boundary=x", "--x\r\nContent-Disposition: form-data; name=\"title\"\r\n\r\nBackup\r\n--x\r\nContent-Disposition: form-data; name=\"message\"\r\n\r\ndone\r\n--x--\r\n", "*Backup*\ndone"},

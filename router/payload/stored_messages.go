@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms/textformat"
 )
 
@@ -23,7 +24,7 @@ func Flatten(objects [][]byte, text string, convert func(string) string) (string
 		convertMentions(v, convert)
 		l.add(v)
 	}
-	return collapseBlankLines(l.renderWithout(text)), nil
+	return trimBlankLines(l.renderWithout(text), false), nil
 }
 
 // convertMentions replaces the IDs in the user and channel elements of rich text.
@@ -130,4 +131,4 @@ func Bold(text string) string { return bold(oneLine(text)) }
 func Quote(text string) string { return quote(text) }
 
 // Clean returns what a terminal would display of a text, without colours and other control characters.
-func Clean(text string) string { return sanitizeAndRedact(applyTerminalControls(text), nil) }
+func Clean(text string) string { return sanitizeAndRedact(textio.Displayed(text), nil) }

@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
 	"positivity-exchange/resources/textfile"
@@ -15,23 +16,8 @@ import (
 // fence begins and ends a block of code.
 const fence = "```"
 
-var (
-	// escapes matches terminal escape sequences, and progress matches text that a carriage return overwrites.
-	escapes  = regexp.MustCompile("\x1b(?:\\[[0-9;:?]*[ -/]*[@-~]|\\][^\a\x1b\n]*(?:\a|\x1b\\\\)|[()][0-9A-Z])")
-	progress = regexp.MustCompile(`[^\n]*\r([^\r\n])`)
-
-	emptyLines = regexp.MustCompile(`\n(?:[ \t]*\n){3,}`) // some senders' templates leave five empty lines in a row
-)
-
-// applyTerminalControls returns what a terminal would display of a program's output. It is applied to each value
-// separately: a carriage return must not erase the label in front of a value.
-func applyTerminalControls(text string) string {
-	text = escapes.ReplaceAllString(text, "")
-	if strings.Contains(text, "\r") {
-		text = progress.ReplaceAllString(strings.ReplaceAll(textfile.ConvertCR(text), "\r\n", "\n"), "$1")
-	}
-	return text
-}
+// emptyLines matches a long gap. Some senders' templates leave five empty lines in a row.
+var emptyLines = regexp.MustCompile(`\n(?:[ \t]*\n){3,}`)
 
 // sanitizeAndRedact removes control characters and invalid UTF-8, and replaces secrets with "…".
 func sanitizeAndRedact(text string, secrets []string) string {
@@ -47,13 +33,13 @@ func sanitizeAndRedact(text string, secrets []string) string {
 	return text
 }
 
-// collapseBlankLines reduces long runs of empty lines, unless the text has a block of code. It returns "" if nothing is
-// visible.
-func collapseBlankLines(text string) string {
+// trimBlankLines reduces long runs of empty lines, unless the text is a program's output or has a block of code. It
+// returns "" if nothing is visible.
+func trimBlankLines(text string, isOutput bool) string {
 	if comms.IsBlank(text) {
 		return ""
 	}
-	if !strings.Contains(text, fence) && !strings.Contains(text, "~~~") {
+	if !isOutput && !strings.Contains(text, fence) && !strings.Contains(text, "~~~") {
 		text = emptyLines.ReplaceAllString(text, "\n\n")
 	}
 	return strings.Trim(text, "\n")
@@ -98,7 +84,7 @@ func quote(text string) string {
 	if text = strings.TrimSpace(text); text == "" {
 		return ""
 	}
-	return "> " + strings.ReplaceAll(applyTerminalControls(text), "\n", "\n> ")
+	return "> " + strings.ReplaceAll(textio.Displayed(text), "\n", "\n> ")
 }
 
 // formatUTC formats a time in UTC, so that it is correct wherever and whenever the message is read.

@@ -175,7 +175,7 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 	if l.Kind != comms.KindMessage && (!l.Mine || l.Seq != 0) {
 		return "", textio.OneLine(f.State.Describe(l)), f.Theme.Dim
 	}
-	name, text, style = textio.OneLine(f.State.AuthorName(l)), markup.CleanMessage(l.Text()), f.Theme.Plain
+	name, text, style = textio.OneLine(f.State.AuthorName(l)), markup.CleanTextOf(l.Record, l.Text()), f.Theme.Plain
 	what, isMe := markup.ActionOf(l.Record, text)
 	switch {
 	case changesRoom(l):
