@@ -51,6 +51,7 @@ var factRules = map[string]factRule{
 	FactStar:         {isPersonal: true, value: checkSectionName, ending: CheckRoomName},
 	FactThreadsSince: {isPersonal: true, value: checkTime},
 	FactTimeZone:     {isPersonal: true, value: func(f Fact) error { return checkTimeZone(f.Value) }},
+	FactUnlisted:     {isPersonal: true, value: func(f Fact) error { return CheckDescription(f.Value) }, ending: checkPrivateRoom},
 	FactUnread:       {isPersonal: true, value: checkUnreadMark, ending: CheckRoomName},
 	FactVisit:        {isPersonal: true, value: checkClientState},
 	later.Prefix:     {isPersonal: true, value: checkLater},

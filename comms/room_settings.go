@@ -37,6 +37,9 @@ const (
 	FactInvited = "in."
 	FactIgnored = "ignore." // key prefix, followed by a username; the value is "yes" if that user is ignored
 	FactRoom    = "room."   // key prefix, followed by a private room's name; the value is "yes" while the user is in that room
+	// FactUnlisted is a key prefix, followed by the name of a private room that the user has closed, and can still read.
+	// The value describes the room at that time: "#" and any title, or "@" and a group's members, separated by commas.
+	FactUnlisted = "unlisted."
 	// FactUnread is a key prefix, followed by a room name. The value is a read position (Mark.String) that overrides
 	// the room's position in FactRead.
 	FactUnread = "unread."

@@ -10,10 +10,11 @@ const hostPort = `(?:\[[0-9a-f:.]+\]|(?:\d+\.){3}\d+|[a-z][\w.-]*):\d{2,5}\b`
 
 var (
 	// terminalAdvice matches a px command or a flag.
-	terminalAdvice = regexp.MustCompile(routerCommand.String() + `|\bpx (?:client|drain|help|up)\b|(?:^|\s)--[a-z]`)
-	routerPrefix   = regexp.MustCompile(`\brouter ` + hostPort + `: `)
-	address        = regexp.MustCompile(`(^|[\s(])(?:(?:the )?(?:router|shard) )?` + hostPort + `(?:(?:,|->)` + hostPort + `)*`)
-	parenthesis    = regexp.MustCompile(` \([^()]*\)`)
+	terminalAdvice = regexp.MustCompile(routerCommand.String() +
+		`|\bpx (?:accept-loss|access|backup|bot|client|config|drain|files|help|repair|search|send|space|sso|tail|up)\b|(?:^|\s)--[a-z]`)
+	routerPrefix = regexp.MustCompile(`\brouter ` + hostPort + `: `)
+	address      = regexp.MustCompile(`(^|[\s(])(?:(?:the )?(?:router|shard) )?` + hostPort + `(?:(?:,|->)` + hostPort + `)*`)
+	parenthesis  = regexp.MustCompile(` \([^()]*\)`)
 )
 
 // buttons replaces the slash commands in servers' errors with the browser's controls.

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/wordsearch"
 )
 
 // ErrNoMessage means that a message does not exist, is deleted or has expired.
@@ -208,13 +208,13 @@ func (b *Bot) Thread(ctx context.Context, room string, seq uint64) ([]Message, e
 	return thread, nil
 }
 
-// Find returns the newest messages, at most limit, that match a query in the syntax of the clients' search. It skips
-// rooms that the bot may not read.
+// Find returns the newest messages, at most limit, that match a query in the syntax of the clients' search. Its in:
+// filters select among rooms. It skips rooms that the bot may not read.
 func (b *Bot) Find(ctx context.Context, rooms []string, text string, limit int) (found []Message, err error) {
 	return Collect(b.Matches(ctx, rooms, text, 0, limit), limit)
 }
 
-// Matches is like Find, but omits the newest skip messages, and holds only one text in memory at a time.
+// Matches is like Find, but omits the newest skip messages, and loads only one whole message at a time.
 func (b *Bot) Matches(ctx context.Context, rooms []string, text string, skip, limit int) iter.Seq2[Message, error] {
 	return func(yield func(Message, error) bool) {
 		found, err := b.locateMatches(ctx, rooms, text, skip+limit)
@@ -233,34 +233,20 @@ func (b *Bot) Matches(ctx context.Context, rooms []string, text string, skip, li
 	}
 }
 
-// locateMatches returns the Room, Seq and Time of the messages for Find.
-func (b *Bot) locateMatches(ctx context.Context, rooms []string, text string, limit int) (found []Message, err error) {
+// locateMatches returns the matches for Find.
+func (b *Bot) locateMatches(ctx context.Context, rooms []string, text string, limit int) ([]state.Match, error) {
 	if limit <= 0 {
 		return nil, nil
 	}
-	parsed := wordsearch.Parse(text, time.Now().UTC())
-	for _, room := range slices.Compact(slices.Sorted(slices.Values(rooms))) {
-		q := parsed.Request()
-		q.Room, q.Limit = room, min(limit, comms.MaxPage)
-		if len(found) == limit {
-			q.Since = max(q.Since, found[limit-1].Time)
+	words := query.ParseSearch(ctx, b.Session, text, time.Now().UTC())
+	if words.Rooms != nil {
+		named, _, err := query.RoomsInFilters(ctx, b.Session, words.Rooms)
+		if err != nil {
+			return nil, err
 		}
-		enough := len(found) + limit
-		for rec, err := range query.Matches(ctx, b.Session, q) {
-			if code := refusal.Code(err); err != nil && code != comms.CodeNoRoom && code != comms.CodeNotAllowed {
-				return nil, err
-			}
-			if isMessage(rec) {
-				found = append(found, Message{Room: room, Seq: rec.Seq, Time: rec.Time})
-			}
-			if len(found) == enough {
-				break
-			}
-		}
-		slices.SortStableFunc(found, func(x, y Message) int { return cmp.Compare(y.Time, x.Time) })
-		found = found[:min(limit, len(found))]
+		rooms = slices.DeleteFunc(named, func(room string) bool { return !slices.Contains(rooms, room) })
 	}
-	return found, nil
+	return query.Newest(ctx, b.Session, query.NewSearch(words, rooms...), limit, isMessage)
 }
 
 // Collect returns the first messages of a sequence, at most limit, which must be positive.

@@ -25,10 +25,11 @@ func (b *Bot) PublicRooms(ctx context.Context) ([]comms.Room, error) {
 
 // ReadableRooms returns the names of OwnRooms and PublicRooms.
 func (b *Bot) ReadableRooms(ctx context.Context) ([]string, error) {
-	names, err := b.OwnRooms(ctx)
+	facts, err := b.Facts(ctx, comms.PersonalRoom(b.User()))
 	if err != nil {
 		return nil, err
 	}
+	names := roomlist.Memberships(facts)
 	public, err := b.PublicRooms(ctx)
 	for _, room := range public {
 		names = append(names, room.Name)

@@ -2,7 +2,6 @@ package chat
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -70,7 +69,7 @@ func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string)
 		addItem(describeInvitation(st, i, zone))
 	}
 	if len(r.Invitations) > maxInvitationsShown {
-		add(fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(r.Invitations)))
+		add(olderInvitationsText(st, len(r.Invitations)))
 	}
 	for _, d := range r.Webhooks {
 		addItem(d.Account, " ", d.Name, ": ", DescribeWebhook(st, d, date))

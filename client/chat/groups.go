@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/roles"
+	"positivity-exchange/comms/roomlist"
 )
 
 // StartGroup returns the user's group with exactly these sorted members, and creates it if there is none. It asks the
@@ -53,9 +54,7 @@ func findGroup(ctx context.Context, s *client.Session, rooms, members []string) 
 // groupsIn returns the sorted rooms with a group's name that a personal room lists, or has a read position for.
 func groupsIn(personal []comms.Fact) []string {
 	rooms := slices.Collect(maps.Keys(state.State{}.WithPersonal(personal).Personal.Marks()))
-	for _, fact := range personal {
-		rooms = append(rooms, fact.PrivateRoom())
-	}
+	rooms = append(rooms, roomlist.Memberships(personal)...)
 	rooms = slices.DeleteFunc(rooms, func(room string) bool { return !group.HasName(room) })
 	slices.Sort(rooms)
 	return slices.Compact(rooms)

@@ -242,6 +242,7 @@ func (c *Controller) dropRoom(next state.State) {
 func (c *Controller) forgetDeletedRoom(name string, err error) {
 	label := c.st.Label(name)
 	ShareLeft(c.st.Personal, name, c.effects, c.session)
+	c.forgetClosed(name)
 	c.forgetMembership(name)
 	c.dropRoom(c.st.Apply(client.Left{Room: name, Err: err}).Update(name, func(r *state.Room) {
 		r.Description, r.Posting.Refusal, r.Posting.NamesAt = "", label+" was deleted", ""
@@ -252,6 +253,7 @@ func (c *Controller) forgetDeletedRoom(name string, err error) {
 // Leave leaves a room at the user's request. The next room opens at once, before the user can type for either.
 // The session stays until the user's last actions there have ended.
 func (c *commands) Leave(room string) {
+	c.shareClosed(room)
 	if r := c.st.Room(room); r != nil && r.In() && !c.st.MayLeave(room) {
 		*c.st, c.leaving = c.st.Leave(room), c.leaving.With(room)
 	} else {

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 )
 
 // loginAttempt is the state of the current or most recent login.
@@ -276,7 +276,7 @@ func (c *Controller) openInitialRoom() {
 		last = c.config.Room
 	}
 	last = c.st.DefaultRoom(last)
-	room := cmp.Or(syntax.RoomName(c.opts.Room), last)
+	room := cmp.Or(roomlist.Named(c.opts.Room, c.st.User), last)
 	if !c.st.MayOpen(room) {
 		room = c.st.DefaultRoom(c.st.ResolveRoom(room))
 	}

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
@@ -239,7 +240,7 @@ func (c *core) reportUnreached(e client.Event) {
 func describeMissed(ctx context.Context, s *client.Session, st state.State, text string, written []string) string {
 	for _, name := range written {
 		if bare := strings.TrimLeft(name, "@＠"); bare != name || strings.HasPrefix(text, name+":") {
-			st, _ = command.LookUpUsers(ctx, s, st, bare) // After an error, the known users count.
+			st, _ = query.LookUpUsers(ctx, s, st, bare) // After an error, the known users count.
 		}
 	}
 	users, name := command.MissedUsers(st, text)

@@ -41,6 +41,21 @@ func (c *core) shareJoined(room string) {
 	}
 }
 
+// shareClosed keeps a private room that the user removes from the list findable on all clients.
+func (c *core) shareClosed(room string) {
+	if r := c.st.Room(room); r != nil && comms.IsPrivate(room) && r.In() {
+		setPersonalFacts(c.st.Personal, []comms.Fact{r.ClosingFact()}, c.effects, c.session)
+	}
+}
+
+// forgetClosed undoes shareClosed for a room that the user has lost.
+func (c *core) forgetClosed(room string) {
+	if fact := (comms.Fact{Key: comms.FactUnlisted + room}); c.st.Personal.Value(fact.Key) != "" {
+		*c.st = c.st.WithFact(fact)
+		setPersonalFacts(c.st.Personal, []comms.Fact{fact}, c.effects, c.session)
+	}
+}
+
 // ShareLeft makes the user's other clients leave a private room too.
 func ShareLeft(personal state.Personal, room string, effects *Effects, s *client.Session) {
 	setPersonalFacts(personal, follow.Removals(room, personal.Value), effects, s)

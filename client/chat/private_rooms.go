@@ -22,6 +22,7 @@ func (c *Controller) trimConversations(joined string) {
 		return
 	}
 	if quiet := c.st.RoomToEvict(); quiet != "" && quiet != joined {
+		c.shareClosed(quiet)
 		c.leaveRoom(quiet)
 	}
 }
@@ -93,6 +94,9 @@ func (c *Controller) reloadPersonalRoom(outdated state.Personal) {
 // openPrivateNamesake opens the user's private room "board" if the input has failed because no public room has that name.
 // A name from the command line is tried before the private rooms are known.
 func (c *Controller) openPrivateNamesake() {
+	if !c.st.Personal.Known { // The rooms that this device has saved may lack a namesake.
+		return
+	}
 	d := c.st.Pending.Destination()
 	room, tie := c.st.FindRoom(c.missingRoom)
 	isAwaited := d.Phase() == pending.PhaseFailed && d.Label == "#"+c.missingRoom
@@ -224,6 +228,7 @@ func (c *Controller) forgetPrivateRoom(room string) {
 		c.search.End()
 	}
 	ShareLeft(c.st.Personal, room, c.effects, c.session)
+	c.forgetClosed(room)
 	c.evict(room)
 	c.persist.savedAt = time.Time{} // save immediately
 	switch {

@@ -145,8 +145,10 @@ func (s *Search) startSearch(where Scope) {
 		s.origin, s.public = s.viewports.Viewport(), nil
 	}
 	m, rooms := &matches{scope: where, timedOut: TimedOutShards{}}, []string{s.core.st.Active}
-	if where != InRoom {
+	if where.IsList() {
 		rooms = s.core.st.InRooms()
+	} else if where != InRoom {
+		rooms = s.core.st.OwnRooms()
 	}
 	q := state.Query{Text: strings.TrimSpace(s.query.String()), Zone: s.core.Location(), ForUser: where == ForUser}
 	q.Public, q.Threads, q.Later = where == Public, where == Threads, where == Later

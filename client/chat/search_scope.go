@@ -4,14 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/wordsearch"
 )
 
 // This file determines the rooms and the author that a search covers.
@@ -61,31 +58,19 @@ func (s *Search) addPublicRooms() {
 func (s *Search) addJoinedRoom(room string) {
 	if m := s.matches; s.isListed() && m.scope != InRoom && m.Query.Rooms == nil {
 		s.core.st.AddRooms(m.Search, room)
+		if !m.scope.IsList() {
+			s.core.st.AddRooms(m.Search, s.core.st.OwnRooms()...) // The closed rooms may have become known too.
+		}
 		s.refetch(func(ref state.MessageLink) bool { return ref.Room == room }) // The user may have gained access.
 		s.findMore()
 	}
-}
-
-// ResolveAuthor is state.State.ResolveAuthor for a program that keeps no profiles. It waits for the directory, and
-// treats the name as a username if the directory cannot be searched.
-func ResolveAuthor(ctx context.Context, s *client.Session, st state.State, query string) (string, error) {
-	for _, name := range wordsearch.AuthorFilters(query) {
-		if name[0] == '@' || strings.EqualFold(name, "me") {
-			continue
-		}
-		var err error
-		if st, err = command.LookUpUsers(ctx, s, st, name); err != nil {
-			return query, nil
-		}
-	}
-	return st.ResolveAuthor(query)
 }
 
 // yourRooms returns the phrase for the scope of a search in all rooms that the user has joined, and perhaps in others.
 func yourRooms(st state.State, search *state.Search) string {
 	own := len(search.Rooms)
 	if search.Public {
-		own = len(slices.DeleteFunc(st.InRooms(), func(room string) bool { return !slices.Contains(search.Rooms, room) }))
+		own = len(slices.DeleteFunc(st.OwnRooms(), func(room string) bool { return !slices.Contains(search.Rooms, room) }))
 	}
 	text := fmt.Sprintf("your %d rooms", own)
 	if own == 1 {

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"time"
 
+	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
 )
 
 // This file fetches search results: first from loaded records, then from the shards. Requests are sent in rounds,
@@ -80,7 +82,10 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 					stop()
 					m.cancel, m.delay = nil, m.PauseAfter(took)
 				}
-				if err != nil {
+				if refusal.Code(err) == comms.CodeNoRoom && s.core.st.Personal.HasClosed(part.Room) { // The user has lost access since.
+					s.core.forgetClosed(part.Room)
+					m.Forget(part.Room)
+				} else if err != nil {
 					m.timedOut.RecordFailure(m.Search, part.Room, shardOf(asked, part.Room), err)
 				} else if s.matches == m {
 					s.keepingSelection(func() { round.Take(part, s.core.st.PageUpToDate(asked, part.Room, page)) })

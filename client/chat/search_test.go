@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -119,7 +120,7 @@ func TestResolveAuthorWithAndWithoutADirectory(t *testing.T) {
 		if !listsAccounts {
 			st = st.Open("go").Apply(testMessage("go", "jg", "lunch", 1))
 		}
-		if got, _ := ResolveAuthor(ctx, session, st, `from:"jose garcia" lunch`); got != "from:jg lunch" {
+		if got, _ := query.ResolveAuthor(ctx, session, st, `from:"jose garcia" lunch`); got != "from:jg lunch" {
 			t.Errorf("with a directory: %v; got %q, want from:jg lunch", listsAccounts, got)
 		}
 	}

@@ -47,7 +47,7 @@ func (c *commands) listInvitations() bool {
 				c.printIn(active, c.st.ListItem(describeInvitation(*c.st, i, c.Location())))
 			}
 			if len(list) > maxInvitationsShown {
-				c.printIn(active, fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(list)))
+				c.printIn(active, olderInvitationsText(*c.st, len(list)))
 			}
 			c.printIn(active, "/invite-code revoke ID revokes an invitation.")
 		})
@@ -133,4 +133,9 @@ func (c *commands) Newcomer(args string) bool {
 		return true
 	}
 	return false
+}
+
+// olderInvitationsText follows a list that has only the newest maxInvitationsShown of all invitations.
+func olderInvitationsText(st state.State, all int) string {
+	return fmt.Sprintf("Older invitations are not shown; %s %d.", st.Advice("px invite list prints all", "there are"), all)
 }

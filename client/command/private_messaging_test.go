@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
@@ -254,7 +255,7 @@ func TestScriptsAcceptDisplayNames(t *testing.T) {
 		}
 	}
 
-	known, _ := LookUpUsers(t.Context(), accounts, private, "lena")
+	known, _ := query.LookUpUsers(t.Context(), accounts, private, "lena")
 	for typed, want := range map[string]string{"/dm lena p": "/dm l2 ", "ask @Lena M": "ask @l1 ", "ask Lena M": "ask Lena M"} {
 		if got := Complete(known, lineedit.NewInput(typed), 1).String(); got != want {
 			t.Errorf("%q is completed to %q, want %q", typed, got, want)

@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
@@ -49,7 +50,7 @@ func resolved(tb testing.TB, s state.State, typed string, sight pending.Sight) p
 		if _, isRepeated := s.Lookups[intent.Lookup]; isRepeated {
 			tb.Fatalf("%q looks up %v twice", typed, intent.Lookup)
 		}
-		s.Lookups[intent.Lookup], _ = findUsers(tb.Context(), colleagues(), s, intent.Lookup.Name)
+		s.Lookups[intent.Lookup], _ = query.FindUsers(tb.Context(), colleagues(), s, intent.Lookup.Name)
 	}
 }
 

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
-	"slices"
 	"strings"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
@@ -117,7 +117,7 @@ func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.Us
 	if strings.HasPrefix(first, "@") || first == "" {
 		return asUsername, pending.Intent{}
 	}
-	st, lookup := withFoundUsers(r.State, name)
+	st, lookup := query.WithFoundUsers(r.State, name)
 	isKnownUsername := name == first && st.KnowsUser(asUsername.User) // No display name can be an account's username.
 	if lookup != "" && !r.IsOffline && !isKnownUsername {
 		return state.UserMatch{}, pending.Intent{Lookup: pending.LookUpUsers.Of(lookup)}
@@ -161,30 +161,14 @@ func (r Resolver) fullName(user string) string {
 	return bare + " (" + user + ")" + mark
 }
 
-// withFoundUsers adds the users whom the lookups for the start of text have found, or returns the lookup that is missing.
-func withFoundUsers(st state.State, text string) (_ state.State, missing string) {
-	query := state.FirstWord(text)
-	found, isDone := st.Lookups[pending.LookUpUsers.Of(query)]
-	st.Found = st.Found.With(found.Users...)
-	if words := strings.Fields(text); found.More && len(words) > 1 { // The first name is too common.
-		query += " " + state.FirstWord(words[1])
-		found, isDone = st.Lookups[pending.LookUpUsers.Of(query)]
-		st.Found = st.Found.With(found.Users...)
-	}
-	if isDone {
-		return st, ""
-	}
-	return st, query
-}
-
 // LookUp fetches what Intent.Lookup names: a message, public rooms, the users who match a name, or State.Web. It returns
 // the function that adds the result to the state.
 func LookUp(ctx context.Context, s *client.Session, st state.State, lookup pending.Lookup) (func(state.State) state.State, error) {
 	var found state.LookupResult
 	var page comms.HistoryPage
 	var err error
-	query := lookup.Name
-	room, seq, _ := linktext.ParsePermalink(query)
+	name := lookup.Name
+	room, seq, _ := linktext.ParsePermalink(name)
 	var web string
 	var rooms []comms.Room
 	switch lookup.Kind {
@@ -192,20 +176,20 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, lookup pendi
 		web = FetchWebURL(ctx, s)
 	case pending.LookUpRoom:
 		var list comms.RoomList
-		list, err = s.Rooms(ctx, comms.ListRooms{Prefix: query, Limit: 1})
-		found.HasRoom = len(list.Rooms) > 0 && list.Rooms[0].Name == query
+		list, err = s.Rooms(ctx, comms.ListRooms{Prefix: name, Limit: 1})
+		found.HasRoom = len(list.Rooms) > 0 && list.Rooms[0].Name == name
 	case pending.LookUpRooms:
 		rooms, err = PublicRooms(ctx, s)
 	case pending.LookUpTitle:
-		rooms, err = findRooms(ctx, s, query)
+		rooms, err = findRooms(ctx, s, name)
 	case pending.LookUpMessage:
 		page, err = s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 	default:
-		found, err = findUsers(ctx, s, st, query)
+		found, err = query.FindUsers(ctx, s, st, name)
 	}
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok && !comms.Retryable(refused.Code) {
 		err = nil // There is no such message, or the server has no directory and checks the name later.
-		found.Users = found.Users.With(state.NormalizeUser(query))
+		found.Users = found.Users.With(state.NormalizeUser(name))
 	}
 	return func(now state.State) state.State {
 		if len(page.Records) == 1 && page.Records[0].Seq == seq && now.Room(room) != nil {
@@ -219,28 +203,4 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, lookup pendi
 		now.Lookups, now.Web = lookups, cmp.Or(now.Web, web)
 		return now
 	}, err
-}
-
-// findUsers returns the users who match a name, and stores their profiles.
-func findUsers(ctx context.Context, directory people.Directory, st state.State, name string) (state.LookupResult, error) {
-	matches, err := st.Profiles.Search(ctx, directory, name)
-	found := state.LookupResult{Users: state.Names{}.With(matches.Users...), More: matches.More}
-	// A search omits some accounts. Text for a blocked or deleted user must not go to a colleague with that first name.
-	if user := state.NormalizeUser(name); err == nil && comms.CheckOwnName(user) == nil && !found.Users.Has(user) {
-		var list comms.PeopleList
-		list, err = directory.People(ctx, comms.ListPeople{Users: []string{user}})
-		if len(list.People)+len(list.Inactive) > 0 {
-			found.Users = found.Users.With(user)
-		}
-	}
-	if err != nil || !matches.ExactOnly {
-		return found, err
-	}
-	// The server does not list its accounts, so compare the users of the rooms.
-	users := append([]string{st.User}, st.KnownUsers()...)
-	users = slices.DeleteFunc(users, func(user string) bool { return comms.CheckOwnName(user) != nil })
-	if len(users) > 0 {
-		_, err = st.Profiles.Fetch(ctx, directory, users[:min(len(users), comms.MaxPage)]...)
-	}
-	return found, err
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"positivity-exchange/client/people"
+	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
-	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 )
 
@@ -29,25 +29,6 @@ func directoryOf(p Program) people.Directory {
 	return nil
 }
 
-// LookUpUsers returns st with the users whom the start of text may name, for state.State.ResolveUser.
-func LookUpUsers(ctx context.Context, directory people.Directory, st state.State, text string) (state.State, error) {
-	if st.Profiles == nil {
-		st.Profiles = &people.Cache{}
-	}
-	st.Lookups = map[pending.Lookup]state.LookupResult{}
-	for {
-		withUsers, query := withFoundUsers(st, text)
-		if query == "" {
-			return withUsers, nil
-		}
-		found, err := findUsers(ctx, directory, st, query)
-		if err != nil {
-			return withUsers, err
-		}
-		st.Lookups[pending.LookUpUsers.Of(query)] = found
-	}
-}
-
 // resolveUser is state.State.ResolveUser with the cluster's directory. If the only match is a guess, it returns the
 // match and an error that suggests the username.
 func resolveUser(p Program, text string, hasRest bool) (state.UserMatch, error) {
@@ -65,7 +46,7 @@ func resolveUser(p Program, text string, hasRest bool) (state.UserMatch, error) 
 		ctx, cancel := context.WithTimeout(context.Background(), lookUpTimeout)
 		defer cancel()
 		var err error
-		st, err = LookUpUsers(ctx, directory, st, text)
+		st, err = query.LookUpUsers(ctx, directory, st, text)
 		isLookedUp = err == nil
 	}
 	m, err := st.ResolveUser(text, hasRest)

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -22,6 +23,18 @@ import (
 // keyPath returns the path of a user's key for a router address.
 func keyPath(user, router string) string {
 	return filepath.Join(stateHome(), "keys", fileName(user+"@"+normalizeAddr(router)))
+}
+
+// OnlyAccount returns the user who has a key for any of the routers, or "" unless there is exactly one.
+func OnlyAccount(routers []string) string {
+	var users []string
+	for _, router := range routers {
+		users = append(users, usersWithKey(router)...)
+	}
+	if users = slices.Compact(users); len(users) != 1 {
+		return ""
+	}
+	return users[0]
 }
 
 // usersWithKey returns the users who have a key stored for a router address.

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -140,7 +139,7 @@ func RoomsFor(ctx context.Context, s *client.Session, prefix string) (rooms []co
 		return Rooms(ctx, s.Rooms, prefix)
 	}
 	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
-	for _, name := range slices.Sorted(maps.Keys(roomlist.Rooms(facts))) {
+	for _, name := range roomlist.Memberships(facts) {
 		if !comms.IsPrivate(name) || !strings.HasPrefix(name, prefix) {
 			continue
 		}

@@ -160,7 +160,7 @@ func (s State) WithPersonal(facts []comms.Fact) State {
 	for _, r := range s.Rooms {
 		s = s.withStoredLevel(r.Name)
 	}
-	return s.WithSeenAhead().applyIgnored()
+	return s.withClosedRooms(facts...).WithSeenAhead().applyIgnored()
 }
 
 // WithReceivedFact is WithFact for a change that the server has sent.
@@ -209,6 +209,9 @@ func (s State) WithFact(fact comms.Fact) State {
 	}
 	if room, is := strings.CutPrefix(fact.Key, comms.FactNotify); is {
 		return s.withStoredLevel(room)
+	}
+	if strings.HasPrefix(fact.Key, comms.FactUnlisted) {
+		return s.withClosedRooms(fact)
 	}
 	if strings.HasPrefix(fact.Key, comms.FactIgnored) {
 		return s.applyIgnored()

@@ -33,7 +33,7 @@ type RoomQuery struct{ name, titleKey string }
 
 // NewRoomQuery ignores the case of typed, and a leading '#'.
 func NewRoomQuery(typed string) RoomQuery {
-	name := strings.ToLower(strings.TrimSpace(strings.TrimLeft(typed, " #＃")))
+	name := strings.ToLower(roomlist.Named(typed, ""))
 	return RoomQuery{name, nameLike(name)}
 }
 
@@ -69,7 +69,7 @@ func withoutHyphens(key string) string { return strings.ReplaceAll(key, "-", "")
 
 // RoomsNamed returns all known rooms that a typed name can mean.
 func (s State) RoomsNamed(typed string) (rooms []*Room) {
-	query := NewRoomQuery(typed)
+	query := NewRoomQuery(roomlist.Named(typed, s.User))
 	for _, r := range s.Rooms {
 		if query.Match(r).IsExact() || query.resembles(r) {
 			rooms = append(rooms, r)
@@ -85,7 +85,7 @@ func (s State) MatchRooms(typed string) []*Room {
 		isOwn bool
 		match RoomMatch
 	}
-	query, found := NewRoomQuery(typed), map[kind][]*Room{}
+	query, found := NewRoomQuery(roomlist.Named(typed, s.User)), map[kind][]*Room{}
 	for _, r := range s.RoomsNamed(typed) {
 		k := kind{s.IsOwn(r), query.Match(r)}
 		found[k] = append(found[k], r)
@@ -101,11 +101,11 @@ func (s State) MatchRooms(typed string) []*Room {
 	return nil
 }
 
-// IsOwn reports whether the user has joined a room. A public room that the account lists counts too. A private
-// room counts while it is being joined, or the faster of two namesakes would win.
+// IsOwn reports whether a room is one of the user's: this client has joined it, or the account has it. A private room
+// counts while it is being joined, or the faster of two namesakes would win.
 func (s State) IsOwn(r *Room) bool {
 	if comms.IsPrivate(r.Name) {
-		return r.Place > 0 || r.Joining
+		return r.Place > 0 || r.Joining || s.Personal.lists(r.Name) || s.Personal.HasClosed(r.Name)
 	}
 	return r.Place > 0 || (!r.Parted && s.Personal.Entry(r.Name).IsListed)
 }
@@ -120,12 +120,12 @@ func (s State) LacksOwnRooms() bool {
 	return false
 }
 
-// FindRoom returns the room that a typed name means. An unknown name is returned unchanged, because the state lacks
-// some public rooms. The error lists the rooms of a tie.
+// FindRoom returns the room that a typed name means. It returns an unknown name as spelled, because the state lacks
+// some public rooms and conversations. The error lists the rooms of a tie.
 func (s State) FindRoom(typed string) (string, error) {
 	switch rooms := s.MatchRooms(typed); len(rooms) {
 	case 0:
-		return typed, nil
+		return roomlist.Named(typed, s.User), nil
 	case 1:
 		return rooms[0].Name, nil
 	default:
@@ -146,7 +146,7 @@ func (s State) FindRooms(list string) (rooms []string, err error) {
 			names = []string{strings.TrimSpace(entry)}
 		}
 		for _, name := range names {
-			room, err := s.FindRoom(strings.ToLower(name))
+			room, err := s.FindRoom(name)
 			if err != nil {
 				return nil, err
 			}

@@ -30,6 +30,15 @@ type Search struct {
 	wanted   func(comms.Record) bool // filters the records that contain a text
 }
 
+// NewSearch returns a search for the words and filters of a query, in no room yet; see State.AddRooms.
+func NewSearch(words wordsearch.Query) *Search {
+	search := &Search{Query: words, wanted: words.Matcher()}
+	if !words.IsEmpty() {
+		search.requests = []comms.SearchRoom{words.Request()}
+	}
+	return search
+}
+
 // Match is a search result.
 type Match struct {
 	Room string
@@ -120,6 +129,14 @@ func (s *Search) Next() (next *SearchPart) {
 	return next
 }
 
+// PartOf returns the first SearchPart of a room, or nil if there is none.
+func (s *Search) PartOf(room string) *SearchPart {
+	if i := slices.IndexFunc(s.parts, func(p *SearchPart) bool { return p.Room == room }); i >= 0 {
+		return s.parts[i]
+	}
+	return nil
+}
+
 // Final returns the number of leading results whose positions can no longer change.
 func (s *Search) Final() int {
 	if next := s.Next(); next != nil {
@@ -181,7 +198,9 @@ func (s *Search) takePage(part *SearchPart, page comms.SearchPage) {
 		if s.asRow != nil {
 			m = s.asRow(m)
 		}
-		mayBeFound := len(s.requests) > 1 || Line{Record: rec}.IsPart() // The message may already have matched another search text, or in another of its parts.
+		// The message may already have matched another search text, or in another of its parts. A search for a substring
+		// lists records instead of messages.
+		mayBeFound := len(s.requests) > 1 || (Line{Record: rec}.IsPart() && s.Query.Words.Literal == "")
 		if s.wanted(rec) && (!mayBeFound || s.Index(m) < 0) {
 			s.Found = slices.Insert(s.Found, s.countSince(m.at), m)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/wordsearch"
 )
 
@@ -25,10 +26,11 @@ type Query struct {
 // Find starts a search in the given rooms, or in those that the query names.
 func (s State) Find(q Query, rooms []string) *Search {
 	words := wordsearch.Parse(q.Text, time.Now().In(cmp.Or(q.Zone, time.Local)))
-	search := &Search{Query: words, asked: q}
+	search := NewSearch(words)
+	search.asked = q
 	switch {
 	case slices.Contains(words.Rooms, wordsearch.AllRooms), q.Public && words.Rooms == nil:
-		rooms, search.Public, search.Query.Rooms = s.InRooms(), !s.Server.External, nil
+		rooms, search.Public, search.Query.Rooms = s.OwnRooms(), !s.Server.External, nil
 	case words.Rooms != nil:
 		var unknown []string
 		if rooms, unknown = s.RoomsInFilters(words.Rooms); unknown != nil {
@@ -46,27 +48,26 @@ func (s State) Find(q Query, rooms []string) *Search {
 	if _, err := s.ResolveAuthor(q.Text); err != nil {
 		search.Query.Problem = err.Error()
 	}
-	var requests []comms.SearchRoom
 	switch {
 	case q.ForUser: // Search for the user's name, @here, @channel and highlight words, and keep the real mentions.
+		search.requests = nil
 		for _, name := range slices.Concat([]string{s.User, "@here", "@channel", "@everyone"}, s.Highlight) {
-			if request := (comms.SearchRoom{Text: name, Since: words.Words.Since}); !slices.Contains(requests, request) {
-				requests = append(requests, request)
+			if request := (comms.SearchRoom{Text: name, Since: words.Words.Since}); !slices.Contains(search.requests, request) {
+				search.requests = append(search.requests, request)
 			}
 		}
 	case q.Threads: // The shard ignores the text, but a search requires one.
-		requests = append(requests, comms.SearchRoom{Followed: true, Text: " #"})
-	case !words.IsEmpty() && !q.Later:
-		requests = append(requests, words.Request())
+		search.requests = []comms.SearchRoom{{Followed: true, Text: " #"}}
+	case q.Later:
+		search.requests = nil
 	}
-	matches := words.Matcher()
+	matches := search.wanted
 	search.wanted = func(rec comms.Record) bool {
 		if q.ForUser && !s.Highlights(Line{Record: rec, Mine: rec.User == s.User}) {
 			return false
 		}
 		return matches(rec) && !s.Personal.Hides(Line{Record: rec})
 	}
-	search.requests = requests
 	s.AddRooms(search, rooms...)
 	if q.ForUser {
 		s.addActivity(search)
@@ -108,33 +109,32 @@ func (s State) RoomsInFilters(names []string) (rooms, unknown []string) {
 	return rooms, unknown
 }
 
-// roomsInFilter returns the rooms that one value names, including all rooms of a tie. "@bob" names only the direct
-// conversation with bob. An unknown name stands for a public room, whose shard reports if it does not exist.
+// roomsInFilter returns the rooms that one value names. A search covers all rooms of a tie, and "bob" is also the
+// conversation with bob. An unknown name stands for a room whose shard reports whether the user can read it.
 func (s State) roomsInFilter(name string) (rooms []string) {
-	user, query := strings.TrimPrefix(name, "@"), NewRoomQuery(name)
-	for _, r := range s.UserRooms() {
-		if r.Name == comms.Conversation(s.User, user) || query.Match(r) >= MatchesTitle {
+	query, conversation := NewRoomQuery(name), roomlist.Named("@"+strings.TrimPrefix(name, "@"), s.User)
+	var direct []string
+	for _, r := range s.Rooms {
+		switch {
+		case !s.IsOwn(r):
+		case r.Name == conversation || query.Match(r) >= MatchesTitle:
 			rooms = append(rooms, r.Name)
+		case s.namesRecipients(name, r.Name):
+			direct = append(direct, r.Name)
 		}
 	}
 	if rooms != nil {
 		return rooms
 	}
 	for _, r := range s.MatchRooms(name) {
-		if r.Place > 0 || !comms.IsPrivate(r.Name) {
-			rooms = append(rooms, r.Name)
-		}
+		rooms = append(rooms, r.Name)
 	}
-	if rooms != nil {
-		return rooms
+	if rooms == nil {
+		rooms = direct
 	}
-	for _, r := range s.UserRooms() {
-		if s.namesRecipients(name, r.Name) {
-			rooms = append(rooms, r.Name)
-		}
-	}
-	if rooms == nil && isPublicName(name) && s.MayOpen(name) {
-		return []string{name}
+	spelled := roomlist.Named(name, s.User)
+	if rooms == nil && comms.CheckRoomName(spelled) == nil && !comms.IsPersonal(spelled) && s.MayOpen(spelled) {
+		return []string{spelled}
 	}
 	return rooms
 }

@@ -201,7 +201,7 @@ func TestFiltersNameConversationsGroupsAndSeveralAuthors(t *testing.T) {
 	st = st.WithMembers(group, []string{"ada", "bob", "cy"})
 	for typed, want := range map[string]string{
 		"in:@bob": "ada+bob", "in:#board": "board~k3f9q2x7", "in:#" + group: group, `in:"cy, bob"`: group, "in:@bob,@cy": group,
-		"in:bob,dan": "a problem", "in:go in:@dan": "a problem", `from:"No One" from:bob`: "a problem",
+		"in:bob,dan": "a problem", "in:go in:@dan": "go ada+dan", `from:"No One" from:bob`: "a problem",
 	} {
 		search := st.Find(Query{Text: typed + " x"}, nil)
 		got := strings.Join(search.Rooms, " ")

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -24,7 +23,7 @@ const botTokenVariable = "PX_BOT_TOKEN"
 
 func botCommand() *cli.Command {
 	flags := func(more ...cli.Flag) []cli.Flag {
-		const usage = "act as user `NAME` (default: the username last used in px client)"
+		const usage = "act as user `NAME` (default: this device's account)"
 		return append(more, cmdline.StringFlag("user", "", usage), keyFlag(), routerFlag())
 	}
 	return &cli.Command{
@@ -51,17 +50,9 @@ func botCommand() *cli.Command {
 	}
 }
 
-// asOwner logs in to the user's account, and calls do.
-func asOwner(c *cli.Context, do func(context.Context, *client.Session) error) error {
-	user, err := accountName(c)
-	if err != nil {
-		return err
-	}
-	return queryAs(c, user, "", do)
-}
-
 func createBot(c *cli.Context, name string) error {
-	return asOwner(c, func(ctx context.Context, s *client.Session) error {
+	return runLoggedIn(c, asUser, "", func(ctx context.Context, l login) error {
+		s := l.session
 		token, err := bot.NewToken(ctx, s, name)
 		if err != nil {
 			return err
@@ -87,7 +78,8 @@ func listBots(c *cli.Context) error {
 		Stopped     bool     `json:"stopped"`
 		Credentials []string `json:"credentials"`
 	}
-	return asOwner(c, func(ctx context.Context, s *client.Session) error {
+	return runLoggedIn(c, asUser, "", func(ctx context.Context, l login) error {
+		s := l.session
 		list, err := s.Bots(ctx)
 		if err != nil {
 			return err
@@ -115,7 +107,8 @@ func revokeBotCredential(c *cli.Context) error {
 		return err
 	}
 	credential := c.Args().Get(1)
-	return asOwner(c, func(ctx context.Context, s *client.Session) error {
+	return runLoggedIn(c, asUser, "", func(ctx context.Context, l login) error {
+		s := l.session
 		list, err := s.Bots(ctx)
 		if err != nil {
 			return err
@@ -131,7 +124,7 @@ func revokeBotCredential(c *cli.Context) error {
 // printStoppedBots names the bots of a user who was just blocked or deleted. After an error, only this notice is missing.
 func printStoppedBots(c *cli.Context, owner string) {
 	var bots []string
-	_ = runAuthorized(c, "", func(ctx context.Context, l login) (err error) {
+	_ = runLoggedIn(c, asOperator, "", func(ctx context.Context, l login) (err error) {
 		bots, err = people.BotsOf(ctx, l.session, owner)
 		return err
 	})
@@ -156,9 +149,6 @@ func useBotToken(opts *client.Options) error {
 	}
 	return nil
 }
-
-// userOrBot returns the account of a command that acts in a room: --user, or else the bot of botTokenVariable.
-func userOrBot(c *cli.Context) string { return cmp.Or(c.String("user"), botName()) }
 
 // botName returns the bot of botTokenVariable, or "".
 func botName() string {

@@ -56,7 +56,7 @@ func runClient(c *cli.Context) error {
 	}
 	room := "" // if it stays empty, the client opens the last open room or the configured one
 	if c.String("room") != "" {
-		if room, err = parseRoomName(c.String("room")); err != nil {
+		if room, err = parseRoom(c, c.String("room"), need{}); err != nil {
 			return err
 		}
 	}

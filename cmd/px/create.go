@@ -26,10 +26,10 @@ func createCommand() *cli.Command {
 			cmdline.RoomFlag(), cmdline.IgnoreEnvironment(objectJSONFlag()), routerFlag(),
 			cmdline.StringFlag("topic", "", "set the room's topic to `TEXT`"), cmdline.BoolFlag("private", "create a private room; an existing room cannot be made private"),
 			cmdline.StringFlag("invite", "", "with --private: invite these users to the new room; `NAMES` is a comma-separated list of usernames"),
-			cmdline.StringFlag("user", "", "create the room as user `NAME`. If this user has an account, the user becomes the room's owner. With --private, the default is the username last used in px client"), keyFlag(),
+			cmdline.StringFlag("user", "", "create the room as user `NAME`. If this user has an account, the user becomes the room's owner. With --private, the default is this device's account"), keyFlag(),
 		}, secretFlags()...),
 		Action: func(c *cli.Context) error {
-			room, err := roomArg(c)
+			room, err := roomArg(c, need{})
 			switch {
 			case err != nil:
 			case c.Bool("private"):
@@ -40,7 +40,7 @@ func createCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return runAsAnyone(c, room, func(ctx context.Context, l login) error {
+			return runLoggedIn(c, asAnyone, room, func(ctx context.Context, l login) error {
 				if err := l.Create(ctx, room, c.String("topic")); err != nil {
 					return err
 				}
@@ -56,7 +56,7 @@ func createCommand() *cli.Command {
 
 // createPrivate creates a private room, prints its full name, and invites the users in --invite.
 func createPrivate(c *cli.Context, title string) error {
-	user, err := accountName(c)
+	user, err := asAccount.requireUser(c)
 	if err != nil {
 		return err
 	}
@@ -68,10 +68,11 @@ func createPrivate(c *cli.Context, title string) error {
 	if err := checkAccountNames("--invite", invited...); err != nil {
 		return err
 	}
-	s, err := connectAccount(c.Context, c, client.Options{User: user, EventBuffer: -1})
+	l, err := logIn(c.Context, c, asAccount, client.Options{EventBuffer: -1})
 	if err != nil {
 		return err
 	}
+	s := l.session
 	defer s.Close()
 	defer startWaitNotice(c, shardWaitText(room)).Stop()
 	return askWithTimeout(c, room, func(ctx context.Context) error {

@@ -31,22 +31,22 @@ func deleteCommand() *cli.Command {
 }
 
 func runDelete(c *cli.Context) error {
-	from, last, user := c.String("from"), c.Duration("last"), userOrBot(c)
+	from, last := c.String("from"), c.Duration("last")
 	var room string
 	var seq uint64
 	var err error
 	switch {
 	case c.Args().Len() == 2 && from == "" && last == 0:
-		room, seq, err = messageArgs(c)
+		room, seq, err = messageArgs(c, asModerator)
 	case c.Args().Len() == 1 && from != "" && last > 0:
-		room, err = parseRoomOrUser(c, c.Args().First())
+		room, err = parseRoom(c, c.Args().First(), asModerator)
 	default:
 		err = cmdline.Usagef("px delete requires a room and a message number, or a room with --from and --last; px delete --help shows examples")
 	}
 	if err != nil {
 		return err
 	}
-	l, err := logIn(c, user, "")
+	l, err := logIn(c.Context, c, asModerator, client.Options{EventBuffer: -1})
 	if err != nil {
 		return err
 	}

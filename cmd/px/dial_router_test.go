@@ -33,7 +33,7 @@ func TestStatusSurvivesAnAccountChangeWithRegistrationClosed(t *testing.T) {
 		_, err = guest.Status(ctx)
 		return err
 	}
-	app := &cli.App{HideHelp: true, ErrWriter: io.Discard, Flags: []cli.Flag{routerFlag()}, Action: func(c *cli.Context) error { return runQuery(c, nil, status) }}
+	app := &cli.App{HideHelp: true, ErrWriter: io.Discard, Flags: []cli.Flag{routerFlag()}, Action: func(c *cli.Context) error { return runQuery(c, forStatus, nil, status) }}
 	if err := app.RunContext(t.Context(), []string{"px", "--router", router}); err != nil {
 		t.Errorf("got %v, want a second attempt to succeed", err)
 	}

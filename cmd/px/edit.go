@@ -11,7 +11,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/parts"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/pipe"
@@ -31,10 +30,10 @@ func editCommand() *cli.Command {
 			"A message that was piped to px send stays literal, and any other stays formatted.",
 		Flags: []cli.Flag{cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag()},
 		Action: func(c *cli.Context) error {
-			if c.Args().Len() < 3 || userOrBot(c) == "" {
+			if c.Args().Len() < 3 || asUser.user(c) == "" {
 				return cmdline.Usagef("px edit requires --user, a room, a message number and the new text; px edit --help shows an example")
 			}
-			room, seq, err := messageArgs(c)
+			room, seq, err := messageArgs(c, asUser)
 			if err != nil {
 				return err
 			}
@@ -49,7 +48,9 @@ func editCommand() *cli.Command {
 			if err != nil {
 				return cmdline.Usagef("the text cannot be sent: %v", err)
 			}
-			return queryAs(c, userOrBot(c), room, func(ctx context.Context, s *client.Session) error { return s.Rewrite(ctx, room, seq, text) })
+			return runLoggedIn(c, asUser, room, func(ctx context.Context, l login) error {
+				return l.session.Rewrite(ctx, room, seq, text)
+			})
 		},
 	}
 }
@@ -77,8 +78,8 @@ func authorFlag() cli.Flag {
 }
 
 // messageArgs parses the first two arguments as a room and a message's sequence number.
-func messageArgs(c *cli.Context) (room string, seq uint64, err error) {
-	if room, err = parseRoomOrUser(c, c.Args().First()); err != nil {
+func messageArgs(c *cli.Context, n need) (room string, seq uint64, err error) {
+	if room, err = parseRoom(c, c.Args().First(), n); err != nil {
 		return "", 0, err
 	}
 	seq, err = strconv.ParseUint(strings.TrimPrefix(c.Args().Get(1), "#"), 10, 64)

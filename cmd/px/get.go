@@ -17,7 +17,7 @@ func getCommand() *cli.Command {
 		Description: "The file is written to standard output, which must not be a terminal. NUMBER is the number of the message that shared the file. " +
 			"px search --json and px tail --json print this number under the key \"seq\". If px get exits with status 1, discard its output, which is incomplete or damaged. See px help bots.",
 		Flags: []cli.Flag{
-			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "log in as user `NAME`. By default, px logs in as a guest. For private rooms, the default is the username last used in px client"), keyFlag(),
+			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "log in as user `NAME`. By default, px logs in as a guest. For private rooms, the default is this device's account"), keyFlag(),
 		},
 		Action: withGuestHint(runGet),
 	}
@@ -27,17 +27,18 @@ func runGet(c *cli.Context) error {
 	if c.Args().Len() != 2 {
 		return cmdline.Usagef("px get requires a room and a message number, as in px get general 1234 > shot.png")
 	}
-	room, seq, err := messageArgs(c)
+	room, seq, err := messageArgs(c, asUser)
 	if err != nil {
 		return err
 	}
 	if cmdline.IsTerminal(c.App.Writer) {
 		return cmdline.Usagef("px get does not write files to a terminal; redirect the output: px get %s %d > FILE", room, seq)
 	}
-	s, err := connectForRoom(c.Context, c, room, client.Options{User: c.String("user"), EventBuffer: -1})
+	l, err := logIn(c.Context, c, forRoom(room), client.Options{EventBuffer: -1})
 	if err != nil {
 		return err
 	}
+	s := l.session
 	defer s.Close()
 	show, clear := fileProgress(c)
 	_, err = filetransfer.Download(c.Context, s, room, seq, c.App.Writer, show)

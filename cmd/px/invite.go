@@ -106,7 +106,7 @@ func listInvitations(c *cli.Context) error {
 
 // fetchInvitations lists the invitations as --user, or with the cluster secret.
 func fetchInvitations(c *cli.Context) (list []comms.Invitation, err error) {
-	err = runAuthorized(c, "", func(ctx context.Context, l login) error {
+	err = runLoggedIn(c, asOperator, "", func(ctx context.Context, l login) error {
 		list, err = l.Invitations(ctx)
 		return err
 	})

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -59,6 +60,8 @@ func newOperator(c *cli.Context) (*operator, error) {
 	})}, err
 }
 
+var errSecretRejected = errors.New("the server is private, and rejected the cluster secret")
+
 // connect opens a session that authenticates with the cluster secret, so that the registration policy does not apply to
 // it and it is not listed among recent logins. If the router rejects that login, connect logs in as a guest instead.
 // If the secret is wrong, the first request to a shard reports that.
@@ -69,7 +72,7 @@ func (o *operator) connect() (*client.Session, error) {
 		s, err = dial(c.Context, c, c.String("router"), client.Options{EventBuffer: -1})
 	}
 	if isLoginRejected(err) {
-		return nil, fmt.Errorf("the server is private, and rejected the cluster secret from %s; check the secret and the clocks", secretSource(c))
+		return nil, fmt.Errorf("%w from %s; check the secret and the clocks", errSecretRejected, secretSource(c))
 	}
 	return s, err
 }

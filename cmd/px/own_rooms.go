@@ -1,118 +1,30 @@
 package main
 
 import (
-	"cmp"
-	"context"
-	"maps"
-	"slices"
-	"strings"
-	"sync"
-	"time"
-
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
-	"positivity-exchange/client/people"
-	"positivity-exchange/client/query"
-	"positivity-exchange/client/refusal"
 	"positivity-exchange/client/state"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/group"
-	"positivity-exchange/comms/roles"
-	"positivity-exchange/resources/contain"
+	"positivity-exchange/comms/roomlist"
 )
 
-// This file lets commands see and name a user's rooms as a chat client does.
+// This file lets commands name a user's rooms as a chat client does.
 
-// parseRoomOrUser is like parseRoomName, but "@bob" means the direct conversation with bob.
-func parseRoomOrUser(c *cli.Context, typed string) (string, error) {
-	room, err := parseRoomName(typed)
-	if err != nil || !comms.IsPersonal(room) {
-		return room, err
+// parseRoom reads a typed room name for a command with some need; see roomlist.Named. Without a user, as with the cluster
+// secret, "@bob" is bob's personal room.
+func parseRoom(c *cli.Context, typed string, n need) (string, error) {
+	room := roomlist.Named(typed, n.user(c))
+	if err := comms.CheckRoomName(room); err != nil {
+		return "", cmdline.Usagef("%s", err)
 	}
-	user, err := accountName(c)
-	if other := strings.TrimPrefix(room, "@"); err == nil && other != user {
-		return comms.Conversation(user, other), nil
-	}
-	return room, err
+	return room, nil
 }
 
-// roomLabel returns the name that parseRoomOrUser accepts for one of a user's rooms.
+// roomLabel returns the name that parseRoom accepts for one of a user's rooms.
 func roomLabel(room, user string) string {
 	if state.IsConversation(room) {
 		return "@" + comms.RoomTitle(room, user)
 	}
 	return "#" + room
-}
-
-// loadRooms returns a state that has the public rooms and, for an account, its settings and its own rooms. It joins no
-// room, so the user does not appear online.
-func loadRooms(ctx context.Context, s *client.Session) (st state.State, err error) {
-	st.User, st.Server, st.Since = s.User(), s.Server(), time.Now()
-	st.Profiles, st.ByName = &people.Cache{}, true
-	if s.Own() {
-		if st, err = withOwnRooms(ctx, s, st); err != nil {
-			return st, err
-		}
-	}
-	if st.Server.External {
-		return st, nil
-	}
-	public, err := query.Rooms(ctx, s.Rooms, "")
-	return st.WithRooms(public), err
-}
-
-// withOwnRooms adds the account's settings and rooms to st, with the titles of the private rooms.
-func withOwnRooms(ctx context.Context, s *client.Session, st state.State) (state.State, error) {
-	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
-	if err != nil && refusal.Code(err) != comms.CodeNoRoom { // A new account has no personal room.
-		return st, err
-	}
-	st = st.WithPersonal(facts)
-	names := slices.Sorted(maps.Keys(st.Personal.ListedRooms()))
-	failures := make([]error, len(names))
-	var requests sync.WaitGroup
-	for i, name := range names {
-		r := &state.Room{Name: name, Place: i + 1, Level: st.Personal.Level(name)}
-		st.Rooms = append(st.Rooms, r)
-		if comms.IsPrivate(name) && !state.IsConversation(name) {
-			requests.Go(func() {
-				defer contain.Guard(ctx)
-				failures[i] = loadPrivateRoom(ctx, s, r)
-			})
-		}
-	}
-	requests.Wait()
-	if err := cmp.Or(failures...); err != nil {
-		return st, err
-	}
-	var recipients state.Names
-	for _, name := range names {
-		recipients = recipients.With(st.Recipients(name)...)
-	}
-	for users := range slices.Chunk(recipients, comms.MaxPage) {
-		if _, err := st.Profiles.Fetch(ctx, s, users...); !query.IsAnswered(err) {
-			return st, err
-		}
-	}
-	return st, nil
-}
-
-// loadPrivateRoom sets a room's title, or a group's members. A room that rejects the user gets neither.
-func loadPrivateRoom(ctx context.Context, s *client.Session, r *state.Room) error {
-	facts, err := s.Facts(ctx, r.Name)
-	if !query.IsAnswered(err) {
-		return err
-	}
-	members := group.Members(r.Name, roles.In(facts))
-	r.Group = state.Group{Members: members, Owned: members == nil}
-	for _, fact := range facts {
-		switch fact.Key {
-		case comms.FactTitle:
-			r.SetTitle(fact.Value)
-		case comms.FactArchived:
-			r.Archived = fact.Value != ""
-		}
-	}
-	return nil
 }

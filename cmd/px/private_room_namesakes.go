@@ -23,7 +23,7 @@ import (
 func namesakesIn(ctx context.Context, s *client.Session, room string) (matches []string, err error) {
 	facts, err := query.PersonalFacts(ctx, s)
 	var st state.State
-	for listed := range roomlist.Rooms(facts) {
+	for _, listed := range roomlist.Memberships(facts) {
 		st.Rooms = append(st.Rooms, &state.Room{Name: listed})
 	}
 	for _, r := range st.RoomsNamed(room) {
@@ -63,12 +63,12 @@ func withFullName(c *cli.Context, err error) error {
 	}
 	failure, _, _ := strings.Cut(err.Error(), "; ") // Its advice is for a public room.
 	for _, typed := range slices.Concat(c.StringSlice("room"), []string{c.String("room")}, c.Args().Slice()) {
-		room, invalid := parseRoomName(typed)
+		room, invalid := parseRoom(c, typed, need{})
 		namesAnother := strings.Contains(failure, "#") && !strings.HasSuffix(failure, "#"+room)
 		if invalid != nil || comms.IsPrivate(room) || namesAnother {
 			continue
 		}
-		if matches, _ := privateNamesakes(c, chosenAccount(c), room); len(matches) > 0 {
+		if matches, _ := privateNamesakes(c, asAccount.user(c), room); len(matches) > 0 {
 			return fmt.Errorf("%s; for your private room, use its full name %s", failure, strings.Join(matches, " or "))
 		}
 		break

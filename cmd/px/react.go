@@ -5,7 +5,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/cmdline"
 )
@@ -21,10 +20,10 @@ func reactCommand() *cli.Command {
 			cmdline.BoolFlag("remove", "remove the reaction"),
 		},
 		Action: func(c *cli.Context) error {
-			if c.Args().Len() != 3 || userOrBot(c) == "" {
+			if c.Args().Len() != 3 || asUser.user(c) == "" {
 				return cmdline.Usagef("px react requires --user, a room, a message number and an emoji; px react --help shows an example")
 			}
-			room, seq, err := messageArgs(c)
+			room, seq, err := messageArgs(c, asUser)
 			if err != nil {
 				return err
 			}
@@ -32,11 +31,11 @@ func reactCommand() *cli.Command {
 			if !ok {
 				return cmdline.Usagef("%q is not an emoji; use an emoji or its name, such as :thumbsup:", c.Args().Get(2))
 			}
-			return queryAs(c, userOrBot(c), room, func(ctx context.Context, s *client.Session) error {
+			return runLoggedIn(c, asUser, room, func(ctx context.Context, l login) error {
 				if c.Bool("remove") {
-					return s.TakeBack(ctx, room, seq, emoji)
+					return l.session.TakeBack(ctx, room, seq, emoji)
 				}
-				return s.React(ctx, room, seq, emoji)
+				return l.session.React(ctx, room, seq, emoji)
 			})
 		},
 	}

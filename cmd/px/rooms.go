@@ -24,7 +24,7 @@ func roomsCommand() *cli.Command {
 		Description: "An external user gets the account's own rooms instead.\n\n" +
 			"--json prints an array of objects with the keys \"name\" and \"description\" (the topic), " +
 			"and \"title\" and \"archived\" if they are set.\n\n" +
-			"--mine lists the rooms and conversations of --user, $PX_USER or the username last used in px client, " +
+			"--mine lists the rooms and conversations of --user, $PX_USER or this device's account, " +
 			"and marks nothing as read. With --json, each object then has the keys \"name\", " +
 			"\"label\" (such as #general or @bob), \"title\" (the name that clients display), \"unread\", \"mentions\" " +
 			"and \"activity\" (mentions and direct messages), and \"muted\" and \"archived\" if they are set.",
@@ -40,7 +40,7 @@ func roomsCommand() *cli.Command {
 			if usage == nil && c.Bool("mine") {
 				return runOwnRooms(c, prefix)
 			}
-			return runQuery(c, usage, func(ctx context.Context, s *client.Session) error {
+			return runQuery(c, forRoomList, usage, func(ctx context.Context, s *client.Session) error {
 				type line struct {
 					Name        string `json:"name"`
 					Description string `json:"description"`

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -16,7 +15,6 @@ import (
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
-	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -34,21 +32,8 @@ type ownRoom struct {
 
 // runOwnRooms runs px rooms --mine.
 func runOwnRooms(c *cli.Context, prefix string) error {
-	if !c.IsSet("user") && remoteUserFrom(c.Context) == nil { // Without --mine, the variable must not displace the cluster secret.
-		if err := c.Set("user", os.Getenv(cmdline.EnvName("user"))); err != nil {
-			return err
-		}
-	}
-	user, err := accountName(c)
-	if err != nil {
-		return err
-	}
-	s, err := connectAccount(c.Context, c, client.Options{User: user, EventBuffer: -1})
-	if err != nil {
-		return err
-	}
-	return askAndClose(c, s, "", func(ctx context.Context, s *client.Session) error {
-		rooms, err := listOwnRooms(ctx, c, s)
+	return runLoggedIn(c, asAccount, "", func(ctx context.Context, l login) error {
+		rooms, err := listOwnRooms(ctx, c, l.session)
 		if err != nil {
 			return err
 		}
@@ -84,7 +69,7 @@ func (r ownRoom) describe() string {
 
 // listOwnRooms returns the rooms that the user is in and may read, with their counts.
 func listOwnRooms(ctx context.Context, c *cli.Context, s *client.Session) ([]ownRoom, error) {
-	st, err := loadRooms(ctx, s)
+	st, err := query.LoadRooms(ctx, s)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +13,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
@@ -43,7 +43,7 @@ func searchCommand() *cli.Command {
 			"--json prints the same objects as px tail --json. If TEXT looks like a flag, put the argument \"--\" before ROOM. " +
 			"For example, px search -- general --json searches #general for the text --json.",
 		Flags: []cli.Flag{
-			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "search as user `NAME`. By default, px searches as a guest. For private rooms, the default is the username last used in px client"), keyFlag(),
+			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "search as user `NAME`. By default, px searches as a guest. For private rooms, the default is this device's account"), keyFlag(),
 			&cli.BoolFlag{Name: "all", Usage: "search all public rooms", EnvVars: []string{cmdline.EnvName("all")}},
 			&cli.IntFlag{Name: "limit", Usage: "print at most `N` matching messages", DefaultText: "all", EnvVars: []string{cmdline.EnvName("limit")}},
 			linesJSONFlag(),
@@ -53,141 +53,132 @@ func searchCommand() *cli.Command {
 }
 
 func runSearch(c *cli.Context) error {
-	words, room := c.Args().Slice(), ""
+	args, room := c.Args().Slice(), ""
 	if !c.Bool("all") {
-		if len(words) < 2 {
+		if len(args) < 2 {
 			return cmdline.Usagef("px search requires a room and a text, or --all and a text; px search --help shows an example")
 		}
 		var err error
-		if room, err = parseRoomOrUser(c, words[0]); err != nil {
+		if room, err = parseRoom(c, args[0], asAccount); err != nil {
 			return err
 		}
-		words = words[1:]
+		args = args[1:]
 	}
-	text := strings.Join(words, " ")
+	text := strings.Join(args, " ")
 	if err := comms.CheckSearchText(text); err != nil {
 		return cmdline.Usagef("%s", err)
 	}
-	loginRoom := cmp.Or(room, privateRoomIn(c, text))
-	s, err := connectForRoom(c.Context, c, loginRoom, client.Options{User: c.String("user"), EventBuffer: -1})
+	l, err := logIn(c.Context, c, forRoom(cmp.Or(room, privateRoomIn(c, text))), client.Options{EventBuffer: -1})
 	if err != nil {
 		return err
 	}
+	s := l.session
 	defer s.Close()
-	query := parseSearch(c, s, text)
-	if query.Problem != "" {
-		fmt.Fprintln(c.App.ErrWriter, "px:", query.Problem)
-	}
-	unknown, err := resolveRoomFilters(c, s, &query)
+	var words wordsearch.Query
+	var named, unknown []string
+	err = askWithTimeout(c, "", func(ctx context.Context) (err error) {
+		words = query.ParseSearch(ctx, s, text, timeInUserZone(c, time.Now().UnixMilli()))
+		if words.Rooms != nil {
+			named, unknown, err = query.RoomsInFilters(ctx, s, words.Rooms)
+		}
+		return err
+	})
 	if err != nil {
 		return err
 	}
+	if words.Problem != "" {
+		fmt.Fprintln(c.App.ErrWriter, "px:", words.Problem)
+	}
+	words.Words.Literal = text
+	if slices.Contains(words.Rooms, wordsearch.AllRooms) {
+		words.Rooms = nil
+	}
+	search := shellSearch{c: c, session: s, words: words, named: named, unknown: unknown}
 	if room == "" {
-		return searchAll(c, s, query, text, unknown)
+		return search.allRooms()
 	}
-	if slices.Contains(query.Rooms, wordsearch.AllRooms) {
-		query.Rooms = nil
-	}
-	label := roomLabel(room, s.User())
-	namesOthers := unknown != nil || slices.ContainsFunc(query.Rooms, func(named string) bool { return named != room })
-	found, before, back, err := searchRoom(c, &searchPager{session: s}, room, query, text, c.Int("limit"))
-	switch {
-	case err == nil && found == 0 && namesOthers:
-		return fmt.Errorf("the filter in: names a room other than %s; to search that room, replace %[1]s with --all", label)
-	case err == nil && found == 0:
-		return fmt.Errorf("no message in %s matches %q", label, text)
-	case before == 1:
-		fmt.Fprintf(c.App.ErrWriter, "px: %d found in the entire history of %s\n", found, label)
-	case before > 1:
-		fmt.Fprintf(c.App.ErrWriter, "px: %d found; messages older than #%d (sent %s) were not searched\n", found, before, back.Format("2006-01-02 15:04"))
-	}
-	return err
+	return search.oneRoom(room)
 }
 
 // privateRoomIn returns a private room that an in: filter names, provided that there is an account to search it with.
 func privateRoomIn(c *cli.Context, text string) string {
 	for _, name := range wordsearch.Parse(text, time.Now()).Rooms {
-		if room, err := parseRoomOrUser(c, name); err == nil && comms.IsPrivate(room) && chosenAccount(c) != "" {
+		if room, err := parseRoom(c, name, asAccount); err == nil && comms.IsPrivate(room) && asAccount.user(c) != "" {
 			return room
 		}
 	}
 	return ""
 }
 
-// parseSearch parses a query, with its dates in the user's time zone. A from: filter that can be a username is never
-// taken for a display name, so that a changed profile cannot change what a script finds.
-func parseSearch(c *cli.Context, s *client.Session, text string) wordsearch.Query {
-	for _, value := range wordsearch.AuthorFilters(text) {
-		if user, isValid := wordsearch.Username(value); isValid && !strings.EqualFold(value, "me") {
-			text = wordsearch.WithAuthor(text, value, "@"+user)
-		}
-	}
-	ctx, cancel := context.WithTimeout(c.Context, chat.RequestTimeout)
-	defer cancel()
-	text, _ = chat.ResolveAuthor(ctx, s, state.State{User: s.User()}, text) // An ambiguous name is a username.
-	return wordsearch.Parse(text, timeInUserZone(c, time.Now().UnixMilli()))
+// shellSearch is a search of px search, which prints its matches room by room.
+type shellSearch struct {
+	c       *cli.Context
+	session *client.Session
+	words   wordsearch.Query // its Literal is the whole text
+	named   []string         // the rooms that the in: filters name
+	unknown []string         // the in: filters that name no room
 }
 
-// resolveRoomFilters replaces the values of a query's in: filters with full names, and returns those that name no room.
-// It adds the user's private rooms to wordsearch.AllRooms.
-func resolveRoomFilters(c *cli.Context, s *client.Session, q *wordsearch.Query) (unknown []string, err error) {
-	if q.Rooms == nil {
-		return nil, nil
-	}
-	var st state.State
-	err = askWithTimeout(c, "", func(ctx context.Context) (err error) {
-		st, err = loadRooms(ctx, s)
-		return err
-	})
-	if slices.Contains(q.Rooms, wordsearch.AllRooms) {
-		q.Rooms = append(st.InRooms(), wordsearch.AllRooms)
-		return nil, err
-	}
-	rooms, unlisted := st.RoomsInFilters(q.Rooms)
-	q.Rooms = append([]string{}, rooms...) // Unlike nil, an empty list matches in no room.
-	for _, name := range unlisted {
-		if room, invalid := parseRoomOrUser(c, name); invalid == nil && s.Own() { // The user may have hidden the room.
-			q.Rooms = append(q.Rooms, room)
-		} else {
-			unknown = append(unknown, name)
+// start returns the search for each room. In the rooms that the in: filters exclude, only the substring matches.
+func (s shellSearch) start(rooms ...string) map[string]*state.Search {
+	byWords := query.NewSearch(s.words)
+	bySubstring := query.NewSearch(wordsearch.Query{Words: comms.WordQuery{Literal: s.words.Words.Literal}})
+	searches := map[string]*state.Search{}
+	for _, room := range rooms {
+		searches[room] = byWords
+		if s.words.Rooms != nil && !slices.Contains(s.named, room) {
+			searches[room] = bySubstring
 		}
+		state.State{}.AddRooms(searches[room], room)
 	}
-	return unknown, err
+	return searches
 }
 
-// searchAll searches the public rooms and those that in: filters name, one after another, and prints the matches.
-// unknown has the filters that name no room.
-func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text string, unknown []string) error {
+func (s shellSearch) oneRoom(room string) error {
+	search, label, errs := s.start(room)[room], roomLabel(room, s.session.User()), s.c.App.ErrWriter
+	namesOthers := s.words.Rooms != nil && !slices.Equal(slices.Concat(s.named, s.unknown), []string{room})
+	found, err := s.printRoom(search, room, s.c.Int("limit"))
+	switch part := search.PartOf(room); {
+	case err == nil && found == 0 && namesOthers:
+		return fmt.Errorf("the filter in: names a room other than %s; to search that room, replace %[1]s with --all", label)
+	case err == nil && found == 0:
+		return fmt.Errorf("no message in %s matches %q", label, s.words.Words.Literal)
+	case part.From == 1:
+		fmt.Fprintf(errs, "px: %d found in the entire history of %s\n", found, label)
+	case part.From > 1:
+		sent := timeInUserZone(s.c, part.Back).Format("2006-01-02 15:04")
+		fmt.Fprintf(errs, "px: %d found; messages older than #%d (sent %s) were not searched\n", found, part.From, sent)
+	}
+	return err
+}
+
+// allRooms searches the public rooms and those that in: filters name, one after another.
+func (s shellSearch) allRooms() error {
+	c, session := s.c, s.session
 	var listed []comms.Room
 	err := askWithTimeout(c, "", func(ctx context.Context) (err error) {
-		listed, err = query.RoomsFor(ctx, s, "")
+		listed, err = query.RoomsFor(ctx, session, "")
 		return err
 	})
-	rooms := state.Names{}.With(words.Rooms...).Without(wordsearch.AllRooms)
+	rooms := state.Names{}.With(s.named...)
 	for _, room := range listed {
 		rooms = rooms.With(room.Name)
 	}
-	if slices.Contains(words.Rooms, wordsearch.AllRooms) {
-		words.Rooms = nil
-	}
-	pages := &searchPager{session: s}
-	if words.Rooms == nil && !s.Server().External { // One request covers only public rooms, and with the same query.
-		pages.rooms = listed
-	}
 	var unsearched error // why a room that a filter names was not searched
-	if unknown != nil {
-		unsearched = cannotSearch(s, "in:"+unknown[0], errNoSuchRoom)
+	if s.unknown != nil {
+		unsearched = cannotSearch(session, "in:"+s.unknown[0], errNoSuchRoom)
 	}
+	searches := s.start(rooms...)
 	found, searched, hasSearchedNamed, limit := 0, 0, false, c.Int("limit")
 	for i := 0; err == nil && i < len(rooms) && (limit == 0 || found < limit); i++ {
 		var more int
-		more, _, _, err = searchRoom(c, pages, rooms[i], words, text, max(0, limit-found))
+		more, err = s.printRoom(searches[rooms[i]], rooms[i], max(0, limit-found))
 		found += more
-		isNamed, label := slices.Contains(words.Rooms, rooms[i]), roomLabel(rooms[i], s.User())
+		isNamed, label := s.words.Rooms != nil && slices.Contains(s.named, rooms[i]), roomLabel(rooms[i], session.User())
 		isRejected := errors.Is(err, client.ErrNotAllowed) || refusal.Code(err) == comms.CodeNoRoom
 		switch {
 		case isRejected && isNamed:
-			unsearched, err = cannotSearch(s, label, err), nil
+			unsearched, err = cannotSearch(session, label, err), nil
 		case isRejected: // A ban from one room does not end the search.
 			fmt.Fprintf(c.App.ErrWriter, "px: skipping %s: %s\n", label, markup.Clean(err.Error()))
 			err = nil
@@ -197,7 +188,7 @@ func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text s
 		}
 	}
 	kind := "public rooms"
-	if s.Server().External {
+	if session.Server().External {
 		kind = "private rooms"
 	} else if slices.ContainsFunc(rooms, comms.IsPrivate) {
 		kind = "public and private rooms"
@@ -209,7 +200,7 @@ func searchAll(c *cli.Context, s *client.Session, words wordsearch.Query, text s
 	case unsearched != nil && !isSubstring:
 		return unsearched
 	case found == 0:
-		return fmt.Errorf("no message in %d %s matches %q", searched, kind, text)
+		return fmt.Errorf("no message in %d %s matches %q", searched, kind, s.words.Words.Literal)
 	}
 	fmt.Fprintf(c.App.ErrWriter, "px: %d found in a search of %d of the %d %s\n", found, searched, len(rooms), kind)
 	return nil
@@ -228,62 +219,33 @@ func cannotSearch(s *client.Session, name string, err error) error {
 	return fmt.Errorf("cannot search %s: it is no public room; private rooms and direct conversations require --user NAME", name)
 }
 
-// searchRoom prints up to limit matches in a room; 0 means no limit. It returns the number of matches, and the
-// sequence number and time back to which it searched.
-func searchRoom(c *cli.Context, pages *searchPager, room string, query wordsearch.Query, text string, limit int) (found int, before uint64, back time.Time, err error) {
+// printRoom prints up to limit matches in a room, and returns their number. A limit of 0 means none.
+func (s shellSearch) printRoom(search *state.Search, room string, limit int) (found int, err error) {
 	prefix := ""
-	if c.Bool("all") {
-		prefix = roomLabel(room, pages.session.User()) + " "
+	if s.c.Bool("all") {
+		prefix = roomLabel(room, s.session.User()) + " "
 	}
-	q := comms.SearchRoom{Text: text}
-	isNamed := query.Rooms == nil || slices.Contains(query.Rooms, room)
-	matchesOnlySubstring := query.IsEmpty() || !isNamed
-	if matchesOnlySubstring {
-		query = wordsearch.Query{}
-	} else {
-		query.Words.Literal = text
-		q = query.Request()
-	}
-	q.Room, q.Limit = room, comms.MaxPage
-	pages.askAllShards(c.Context, q)
-	notice := startWaitNotice(c, shardWaitText(room))
+	notice := startWaitNotice(s.c, shardWaitText(room))
 	defer notice.Stop()
-	matches := query.Matcher()
-	if matchesOnlySubstring {
-		substring := comms.NewFinder(text)
-		matches = func(r comms.Record) bool {
-			_, body, _ := r.Answer()
-			return substring.In(body)
+	isInRoom := func(m state.Match) bool { return m.Room == room }
+	for part, limit := search.PartOf(room), cmp.Or(limit, math.MaxInt); err == nil; notice.Stop() {
+		for _, m := range search.Found {
+			if isInRoom(m) && found < limit {
+				if err := printMatch(s.c, prefix, room, m.Record); err != nil {
+					return found, err
+				}
+				found++
+			}
 		}
-	}
-	for err == nil && q.Before != 1 && (limit == 0 || found < limit) {
-		if limit > 0 {
-			q.Limit = min(q.Limit, limit-found)
+		search.Found = slices.DeleteFunc(search.Found, isInRoom)
+		if part.From == 1 || found == limit {
+			break
 		}
-		var page comms.SearchPage
-		err = askWithTimeout(c, room, func(ctx context.Context) (err error) {
-			page, err = pages.next(ctx, q)
-			return err
+		err = askWithTimeout(s.c, room, func(ctx context.Context) error {
+			return query.NextPage(ctx, s.session, search, part, min(comms.MaxPage, limit-found))
 		})
-		notice.Stop()
-		page.Records = slices.DeleteFunc(page.Records, func(r comms.Record) bool { return !matches(r) })
-		if limit > 0 {
-			page.Records = page.Records[:min(len(page.Records), limit-found)]
-		}
-		for _, r := range page.Records {
-			if err := printMatch(c, prefix, room, r); err != nil {
-				return found, 0, back, err
-			}
-		}
-		if err == nil {
-			found += len(page.Records)
-			q.Before, back = page.From, timeInUserZone(c, page.Time)
-			if query.EndsWith(page) {
-				q.Before = 1
-			}
-		}
 	}
-	return found, q.Before, back, err
+	return found, err
 }
 
 // printMatch prints a record with its date and, on a terminal, its number.

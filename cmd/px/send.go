@@ -45,7 +45,7 @@ func sendCommand() *cli.Command {
 			"in the room) and \"epoch\" (a counter that increases each time a shard starts serving the room).",
 		Flags: []cli.Flag{
 			routerFlag(), cmdline.StringFlag("room", "", "send to `ROOM`"), cmdline.StringFlag("to", "", "send a direct message to user `NAME`; requires an account"),
-			cmdline.StringFlag("user", "", "send as user `NAME`. By default, px sends as a guest. For --to, --file and private rooms, the default is the username last used in px client"), keyFlag(),
+			cmdline.StringFlag("user", "", "send as user `NAME`. By default, px sends as a guest. For --to, --file and private rooms, the default is this device's account"), keyFlag(),
 			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "give the message this `ID`, so that repeating the command stores no duplicate. An ID has 1 to 64 characters from A-Z, a-z, 0-9, '-', '_' and '.'"},
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; if the input has several lines, only the first line is sent as a reply", DefaultText: "none"},
@@ -86,7 +86,7 @@ func runSend(c *cli.Context) error {
 	}
 	file, err := fileToSend(c)
 	if err == nil && file != nil {
-		user, err = uploaderName(c)
+		user, err = asAccount.requireUser(c)
 	}
 	if err != nil {
 		return err
@@ -99,7 +99,8 @@ func runSend(c *cli.Context) error {
 		user = cmp.Or(user, botName(), guestNameForID(id))
 	}
 	connect := func(ctx context.Context) (*client.Session, error) {
-		return connectForRoom(ctx, c, room, client.Options{User: user})
+		l, err := logIn(ctx, c, forRoom(room), client.Options{User: user})
+		return l.session, err
 	}
 	err = pipe.Send(c.Context, connect, pipe.SendOptions{
 		Room: room, Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), Markdown: c.Bool("markdown"), File: file,
@@ -155,13 +156,13 @@ func sendTarget(c *cli.Context) (room, user string, err error) {
 		if err := cmdline.RequireFlag(c, "room"); err != nil {
 			return "", "", err
 		}
-		room, err = parseRoomOrUser(c, c.String("room"))
+		room, err = parseRoom(c, c.String("room"), asAccount)
 		if err == nil && comms.IsPersonal(room) { // No client would display the message.
 			err = cmdline.Usagef("%s holds an account's settings; --room requires a room, or @ and the name of another user", room)
 		}
 		return room, c.String("user"), err
 	}
-	if user, err = accountName(c); err == nil {
+	if user, err = asAccount.requireUser(c); err == nil {
 		err = rejectCombination(c, "to", "room")
 	}
 	if err == nil {

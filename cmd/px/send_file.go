@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -140,17 +139,6 @@ func hasUnreadInput(in *os.File) bool {
 	}
 	offset, err := in.Seek(0, io.SeekCurrent)
 	return err == nil && offset == 0 && info.Size() > 0
-}
-
-// uploaderName returns the chosenAccount for sharing a file.
-func uploaderName(c *cli.Context) (string, error) {
-	switch user := chosenAccount(c); {
-	case user != "":
-		return user, nil
-	case remoteUserFrom(c.Context) != nil:
-		return "", errors.New("sharing files requires an account: connect with an SSH key")
-	}
-	return "", cmdline.Usagef("sharing files requires an account: run px user register NAME, then add --user NAME")
 }
 
 // openSeekable opens a file. It spools anything that can be read only once, such as a pipe.

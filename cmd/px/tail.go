@@ -74,7 +74,7 @@ func tailCommand() *cli.Command {
 				"including those since the last run", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "all", Usage: "with --inbox, print everything that others do in your rooms", DisableDefaultText: true},
 			&cli.StringFlag{Name: "exec", Usage: "with --inbox, run the shell `COMMAND` for each event, and then acknowledge it"},
-			cmdline.StringFlag("user", "", "read as user `NAME`. By default, px reads as a guest. For --direct and private rooms, the default is the username last used in px client"), keyFlag(),
+			cmdline.StringFlag("user", "", "read as user `NAME`. By default, px reads as a guest. For --direct and private rooms, the default is this device's account"), keyFlag(),
 			&cli.StringFlag{Name: "since", Usage: "print the messages that follow message `N`. N is a message number, or a \"pos\" value that --json printed. Use 0 to start at the room's first message", DefaultText: "only new messages, or all stored messages with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
 			&cli.IntFlag{Name: "count", Usage: "exit after printing `N` messages or topic changes", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
 			cmdline.BoolFlag("no-follow", "print the stored messages and exit, without waiting for new ones"),
@@ -109,10 +109,11 @@ func runTail(c *cli.Context) error {
 		return err
 	}
 	loginRoom := rooms[max(0, slices.IndexFunc(rooms, comms.IsPrivate))] // One private room requires an account.
-	s, err := connectForRoom(c.Context, c, loginRoom, client.Options{User: c.String("user")})
+	l, err := logIn(c.Context, c, forRoom(loginRoom), client.Options{})
 	if err != nil {
 		return err
 	}
+	s := l.session
 	defer s.Close()
 	opts := tailOptions(c)
 	opts.Rooms = rooms
@@ -153,7 +154,7 @@ func roomsToTail(c *cli.Context) (rooms []string, err error) {
 		if name == "" {
 			continue
 		}
-		room, err := parseRoomOrUser(c, name)
+		room, err := parseRoom(c, name, asAccount)
 		if err != nil {
 			return nil, err
 		}

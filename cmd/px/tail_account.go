@@ -44,12 +44,9 @@ command succeeds. If it fails, px tail exits with status 1, and the next run beg
 
 // connectBot logs in to the account of --user.
 func connectBot(c *cli.Context) (*bot.Bot, error) {
-	user, err := accountName(c)
-	if err != nil {
-		return nil, err
-	}
 	return bot.New(c.Context, func(ctx context.Context) (*client.Session, error) {
-		return connectAccount(ctx, c, client.Options{User: user})
+		l, err := logIn(ctx, c, asAccount, client.Options{})
+		return l.session, err
 	})
 }
 
@@ -112,21 +109,18 @@ func handleInboxEvent(c *cli.Context, user string, e bot.Event) (err error) {
 
 // tailDirect runs px tail --direct.
 func tailDirect(c *cli.Context) error {
-	user, err := accountName(c)
+	l, err := logIn(c.Context, c, asAccount, client.Options{})
 	if err != nil {
 		return err
 	}
-	s, err := connectAccount(c.Context, c, client.Options{User: user})
-	if err != nil {
-		return err
-	}
+	s := l.session
 	defer s.Close()
 	printMessage := func(m client.Message) error {
-		before := "#" + comms.RoomTitle(m.Room, user) + " " + tailTime(c, m.Time)
+		before := "#" + comms.RoomTitle(m.Room, s.User()) + " " + tailTime(c, m.Time)
 		return printRecord(c, comms.Position{Seq: m.Seq, Epoch: m.Epoch}, before, m.Room, m.Record)
 	}
 	if !c.Bool("no-follow") {
-		return pipe.TailDirect(c.Context, s, pipe.DirectOptions{User: user, Count: c.Int("count"), Notices: c.App.ErrWriter, Print: printMessage})
+		return pipe.TailDirect(c.Context, s, pipe.DirectOptions{User: s.User(), Count: c.Int("count"), Notices: c.App.ErrWriter, Print: printMessage})
 	}
 	opts := tailOptions(c)
 	opts.Print = func(_ comms.Position, m client.Message) error { return printMessage(m) }

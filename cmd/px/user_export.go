@@ -7,20 +7,18 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
 // exportUser runs px user export, which prints everything stored about a user.
 func exportUser(c *cli.Context, name string) error {
-	user, err := actingUser(c, name)
-	if err != nil {
-		return err
-	}
+	user := forAccount(name).user(c)
 	if user != "" && user != name {
 		return cmdline.Usagef("exporting another user's data requires the cluster secret; remove --user")
 	}
-	l, err := logIn(c, user, name)
+	l, err := logIn(c.Context, c, forAccount(name), client.Options{EventBuffer: -1})
 	if err != nil {
 		return err
 	}

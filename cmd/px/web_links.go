@@ -15,7 +15,7 @@ import (
 // clusterWebURL returns the URL of the cluster's web client, or "" if it has none or cannot be asked. It logs in as
 // --user, or with the cluster secret.
 func clusterWebURL(c *cli.Context) (web string) {
-	_ = runAuthorized(c, "", func(ctx context.Context, l login) error {
+	_ = runLoggedIn(c, asOperator, "", func(ctx context.Context, l login) error {
 		web = chat.WebURL(ctx, l.session, "")
 		return nil
 	})

@@ -72,11 +72,11 @@ func runWebhookCreate(c *cli.Context) error {
 	if err := comms.CheckOwnName(name); err != nil {
 		return cmdline.Usagef("%s", err)
 	}
-	room, err := parseRoomName(args[1])
+	room, err := parseRoom(c, args[1], forAccount(name))
 	if err != nil {
 		return err
 	}
-	return withAccount(c, name, func(ctx context.Context, l login) error { return createWebhook(ctx, c, l, name, room) })
+	return runLoggedIn(c, forAccount(name), "", func(ctx context.Context, l login) error { return createWebhook(ctx, c, l, name, room) })
 }
 
 // createWebhook creates a webhook and prints its URL, or its token if it is for reading. Instructions go to standard

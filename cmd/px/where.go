@@ -40,13 +40,13 @@ func whereCommand() *cli.Command {
 			&cli.StringFlag{Name: "user", Usage: "log in to the account `NAME`. Without this flag, px logs in as a guest, or uses the cluster secret if the cluster rejects guests"}),
 		Action: func(c *cli.Context) error {
 			if c.NArg() == 0 {
-				return runAsAnyone(c, "", func(ctx context.Context, l login) error { return printPlacement(ctx, c, l.session) })
+				return runLoggedIn(c, asAnyone, "", func(ctx context.Context, l login) error { return printPlacement(ctx, c, l.session) })
 			}
-			room, err := roomArg(c)
+			room, err := roomArg(c, asAnyone)
 			if err != nil {
 				return err
 			}
-			return runAsAnyone(c, room, func(ctx context.Context, l login) error {
+			return runLoggedIn(c, asAnyone, room, func(ctx context.Context, l login) error {
 				at, err := l.session.Where(ctx, room)
 				if err != nil {
 					return withSimilarRoom(ctx, l.session, room, err)

@@ -3,6 +3,7 @@ package roomlist
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -97,6 +98,45 @@ func Rooms(list []comms.Fact) map[string]uint64 {
 		}
 	}
 	return rooms
+}
+
+// Closed returns the private rooms that the user can read but has removed from the list, each with its value of
+// comms.FactUnlisted.
+func Closed(list []comms.Fact) map[string]string {
+	closed := map[string]string{}
+	for _, fact := range list {
+		if room, is := strings.CutPrefix(fact.Key, comms.FactUnlisted); is && fact.Value != "" && comms.CheckFact(fact) == nil {
+			closed[room] = fact.Value
+		}
+	}
+	if len(closed) > 0 {
+		for room := range Rooms(list) {
+			delete(closed, room)
+		}
+	}
+	return closed
+}
+
+// Memberships returns all of a user's rooms, listed or Closed, sorted by name.
+func Memberships(list []comms.Fact) []string {
+	rooms := slices.AppendSeq(slices.Collect(maps.Keys(Rooms(list))), maps.Keys(Closed(list)))
+	slices.Sort(rooms)
+	return rooms
+}
+
+// Named returns the room that a typed name spells. Case and a leading '#' do not matter. "@bob" is user's direct
+// conversation with bob. It is bob's personal room if user is bob, or is empty, as with the cluster secret. Text that
+// spells no valid name, such as a title, only loses its '#'.
+func Named(typed, user string) string {
+	typed = strings.TrimSpace(strings.TrimLeft(typed, " #＃"))
+	name := strings.ToLower(typed)
+	switch other, isUser := strings.CutPrefix(name, "@"); {
+	case comms.CheckRoomName(name) != nil:
+		return typed
+	case isUser && user != "" && other != user:
+		return comms.Conversation(user, other)
+	}
+	return name
 }
 
 // Usage is what a scan of storage has found about a public room.

@@ -1,6 +1,8 @@
 package roomlist
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
 	"positivity-exchange/comms"
@@ -35,4 +37,36 @@ func FuzzEntryRoundTrip(f *testing.F) {
 			t.Errorf("got %+v after storing %+v", again, entry)
 		}
 	})
+}
+
+func TestNamed(t *testing.T) {
+	for _, c := range []struct{ typed, user, want string }{
+		{"#General", "ada", "general"},
+		{" ＃go ", "", "go"},
+		{"board~k3f9q2x7", "ada", "board~k3f9q2x7"},
+		{"@Bob", "ada", "ada+bob"},
+		{"#@ada", "bob", "ada+bob"},
+		{"@ada", "ada", "@ada"},
+		{"@bob", "", "@bob"},
+		{"#Town Square", "ada", "Town Square"},
+	} {
+		if got := Named(c.typed, c.user); got != c.want {
+			t.Errorf("%q for %q: got %q, want %q", c.typed, c.user, got, c.want)
+		}
+	}
+}
+
+func TestMembershipsIncludeClosedRooms(t *testing.T) {
+	facts := []comms.Fact{
+		{Key: "joined.go", Value: "1:0"}, {Key: "joined.tea", Value: "left"},
+		{Key: "unlisted.ada+bob", Value: "#"},
+		{Key: "unlisted.ada+cy", Value: "#"}, {Key: "in.ada+cy", Value: "cy"},
+		{Key: "unlisted.go2", Value: "#"},
+	}
+	if got, want := Closed(facts), map[string]string{"ada+bob": "#"}; !maps.Equal(got, want) {
+		t.Errorf("got the closed rooms %v, want %v", got, want)
+	}
+	if got, want := Memberships(facts), []string{"ada+bob", "ada+cy", "go"}; !slices.Equal(got, want) {
+		t.Errorf("got the memberships %v, want %v", got, want)
+	}
 }

@@ -98,6 +98,11 @@ func WithAuthor(typed, value, user string) string {
 	return strings.Join(tokens, " ")
 }
 
+// WithoutRooms removes the in: filters from a query.
+func WithoutRooms(typed string) string {
+	return strings.Join(slices.DeleteFunc(splitQuery(typed), func(token string) bool { return valueOf("in:", token) != "" }), " ")
+}
+
 // Username returns the user whom the value of a from: filter names. isValid is false if only a display name can match.
 func Username(value string) (user string, isValid bool) {
 	user = strings.TrimPrefix(strings.ToLower(unquoted(value)), "@")
@@ -175,9 +180,17 @@ func parsePeriod(value string, now time.Time) (start, end time.Time, ok bool) {
 // IsEmpty reports whether the query has nothing to search for.
 func (q Query) IsEmpty() bool { return q.Words == comms.WordQuery{} && q.RepliesTo == 0 }
 
+// isSubstring reports whether the query consists only of a comms.WordQuery.Literal.
+func (q Query) isSubstring() bool {
+	return q.Words.Literal != "" && q.Words == comms.WordQuery{Literal: q.Words.Literal} && q.RepliesTo == 0
+}
+
 // Request returns the request for the query, without Room, Before and Limit. The response may contain too much, so
 // pass its records to the function that Matcher returns.
 func (q Query) Request() comms.SearchRoom {
+	if q.isSubstring() {
+		return comms.SearchRoom{Text: q.Words.Literal}
+	}
 	since, _ := ScanPeriod(q.Words)
 	if q.RepliesTo != 0 { // Every reply contains its reference, such as " #12: ".
 		request := comms.SearchRoom{Text: comms.Answer{Seq: q.RepliesTo}.Content(""), Since: since}
@@ -205,7 +218,7 @@ func (q Query) Matcher() func(comms.Record) bool {
 			return true
 		}
 		isWantedReply := q.RepliesTo == 0 || to.Seq == q.RepliesTo
-		return isWantedReply && (filter == nil || filter.Matches(r))
+		return !q.isSubstring() && isWantedReply && (filter == nil || filter.Matches(r))
 	}
 }
 

@@ -29,7 +29,7 @@ func describeFact(author string, fact comms.Fact) string {
 		return "is in #" + comms.RoomTitle(fact.PrivateRoom(), author)
 	case fact.Key == comms.FactRoom+fact.PrivateRoom():
 		return "has left #" + comms.RoomTitle(fact.PrivateRoom(), author)
-	case strings.HasPrefix(fact.Key, comms.FactJoined):
+	case strings.HasPrefix(fact.Key, comms.FactJoined), strings.HasPrefix(fact.Key, comms.FactUnlisted):
 		return "changed the room list"
 	case fact.PinnedMessage() != 0 && fact.Value != "":
 		return "pinned #" + fact.Key[len(comms.FactPinnedMessage):]

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/bot"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/resources/ctxtime"
 )
 
@@ -182,7 +183,10 @@ func (s *session) roomOf(ctx context.Context, text string) (string, error) {
 			return s.conversationWith(ctx, first)
 		}
 	}
-	name := strings.ToLower(strings.TrimPrefix(text, "#"))
+	if other, isUser := strings.CutPrefix(text, "@"); isUser {
+		return s.conversationWith(ctx, other)
+	}
+	name := roomlist.Named(text, s.User())
 	if comms.CheckRoomName(name) != nil || comms.IsPersonal(name) {
 		return "", errNotFound
 	}

@@ -7,10 +7,12 @@ import (
 	"iter"
 	"slices"
 	"strconv"
-	"strings"
+	"time"
 
 	"positivity-exchange/client/bot"
+	"positivity-exchange/client/query"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 const (
@@ -238,33 +240,39 @@ func (q *request) searchPosts() (any, error) {
 }
 
 // search returns a page of matches and the next match, in the rooms that the query names with in:ROOM or else in all.
-func (s *session) search(ctx context.Context, query string, p page) (_ messageSeq, err error) {
+func (s *session) search(ctx context.Context, text string, p page) (messageSeq, error) {
 	if p.skip >= maxListed {
 		return nil, badRequest("a search reaches only its newest %d matches; continue with before:DATE", maxListed)
 	}
-	if limit := 8 * comms.MaxSearchText; len(query) > limit {
+	if limit := 8 * comms.MaxSearchText; len(text) > limit {
 		return nil, badRequest("a search can have at most %d bytes", limit)
 	}
-	var rooms, words []string
-	for word := range strings.FieldsSeq(query) {
-		name, isRoom := strings.CutPrefix(word, "in:")
-		if !isRoom {
-			words = append(words, word)
-			continue
-		}
+	words := wordsearch.Parse(text, time.Now())
+	if words.IsEmpty() {
+		return nil, badRequest("the search needs a word or a filter")
+	}
+	rooms, err := s.searchedRooms(ctx, words.Rooms)
+	if err != nil {
+		return nil, err
+	}
+	return s.Matches(ctx, rooms, wordsearch.WithoutRooms(text), p.skip, p.size+1), nil
+}
+
+// searchedRooms returns the rooms that the values of in: filters name. Unlike the clients, it also accepts a channel's ID.
+func (s *session) searchedRooms(ctx context.Context, filters []string) (rooms []string, err error) {
+	if filters == nil {
+		return s.ReadableRooms(ctx)
+	}
+	named, unknown, err := query.RoomsInFilters(ctx, s.Session, filters)
+	if err != nil || slices.Contains(filters, wordsearch.AllRooms) {
+		return named, err
+	}
+	for _, name := range append(named, unknown...) {
 		room, err := s.roomOf(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 		rooms = append(rooms, room)
 	}
-	if len(words) == 0 {
-		return nil, badRequest("the search needs a word or a filter")
-	}
-	if rooms == nil {
-		if rooms, err = s.ReadableRooms(ctx); err != nil {
-			return nil, err
-		}
-	}
-	return s.Matches(ctx, rooms, strings.Join(words, " "), p.skip, p.size+1), nil
+	return rooms, nil
 }

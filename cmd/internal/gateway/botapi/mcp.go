@@ -270,13 +270,7 @@ func postMessage(ctx context.Context, s *session, in struct {
 	Thread  uint64 `json:"thread,omitempty" jsonschema:"that message's seq, only if its id is unknown"`
 },
 ) (toolMessages, error) {
-	var room string
-	var err error
-	if name, isDirect := strings.CutPrefix(in.Room, "@"); isDirect {
-		room, err = s.conversationWith(ctx, name)
-	} else {
-		room, err = s.roomOf(ctx, in.Room)
-	}
+	room, err := s.roomOf(ctx, in.Room)
 	if err != nil {
 		return toolMessages{}, err
 	}
