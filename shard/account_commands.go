@@ -3,6 +3,7 @@ package shard
 import (
 	"context"
 	"errors"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -99,7 +100,8 @@ func (req request) changeAccount(c comms.ChangeName) {
 		},
 		Answer: func(err error) {
 			if err == nil && (c.Do == comms.SetPhone || c.Do == comms.SetSubscription) {
-				s.server.wg.Go(func() { s.server.notifier.SendTest(s.server.ctx, c) })
+				changedAt := time.Now()
+				s.server.wg.Go(func() { s.server.notifier.SendTest(s.server.ctx, c, changedAt) })
 			}
 			if err == nil && c.Do == comms.SetException {
 				s.server.logger.Info("rebalancing", "change", act.Did, "reason", c.Why)

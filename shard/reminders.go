@@ -6,7 +6,6 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
-	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 )
 
@@ -15,18 +14,11 @@ import (
 // Remind advances a user's due reminders to later.Pushed, from which package notify derives their notification.
 func (h *schedulerHooks) Remind(ctx context.Context, user string, due []later.Entry) (firstErr error) {
 	s := (*Server)(h)
-	p, err := s.acquirePartition(ctx, membership.Partition(comms.PersonalRoom(user)))
-	if err != nil {
-		return err
-	}
 	for _, entry := range due { // An entry that has changed since it was read stays as it is; see later.IsOutdated.
 		entry.Stage = later.Pushed
-		_, err := p.storeInRoom(ctx, comms.PersonalRoom(user), func(r *openRoom, outcome chan<- room.Outcome) {
-			r.SetForOwner(user, comms.Fact{Key: entry.Key(), Value: entry.Value()}, outcome)
-		})
-		firstErr = cmp.Or(firstErr, err)
+		firstErr = cmp.Or(firstErr, (*notifyHooks)(s).Store(ctx, user, comms.Fact{Key: entry.Key(), Value: entry.Value()}))
+		s.checker.Remind(user, entry)
 	}
-	s.checker.CheckNow(user)
 	return firstErr
 }
 

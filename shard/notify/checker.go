@@ -77,6 +77,7 @@ type Checker struct {
 	mu         sync.Mutex
 	recipients map[string]map[string]*recipient // by user and Outlet.ID
 	rooms      map[string]*watchedRoom          // by name
+	overdue    map[string]overdue               // by user
 	isOutdated bool                             // recipients must be compared with the outlets
 	reopened   map[int]bool                     // partitions whose users are to be checked
 	nextDue    time.Time                        // no check is due earlier; zero if none is scheduled
@@ -116,6 +117,7 @@ func New(shard Shard, opts Options) *Checker {
 		reading:    make(chan struct{}, maxReading),
 		outage:     roomlog.NewOutage(opts.Logger, "notifications are delayed: cannot find unread messages; retrying", ""),
 		recipients: map[string]map[string]*recipient{}, rooms: map[string]*watchedRoom{}, reopened: map[int]bool{},
+		overdue: map[string]overdue{},
 	}
 }
 

@@ -142,8 +142,8 @@ func (n *Notifier) CheckChange(c comms.ChangeName) error {
 
 // SendTest posts a test notification to the target that an account change has just set. It first reports the change to the
 // shard of the user's personal room, which clears an earlier failure, and keeps older messages from the new target.
-func (n *Notifier) SendTest(ctx context.Context, c comms.ChangeName) {
-	n.opts.Report(comms.Call{User: c.User, Time: time.Now().UnixMilli() - 1})
+func (n *Notifier) SendTest(ctx context.Context, c comms.ChangeName, changedAt time.Time) {
+	n.opts.Report(comms.Call{User: c.User, Time: changedAt.UnixMilli() - 1})
 	var failure *Failure
 	if to := n.opts.Accounts.PushTarget(c.User); c.Do == comms.SetPhone && to.URL != "" {
 		notice := "px will notify you here about mentions of " + c.User + " and direct messages to " + c.User + "."
