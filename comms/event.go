@@ -12,6 +12,7 @@ type Room struct {
 	Description string `json:"d"`                  // the topic
 	Title       string `json:"title,omitempty"`    // see FactTitle
 	Archived    bool   `json:"archived,omitempty"` // see FactArchived
+	Team        bool   `json:"team,omitempty"`     // see FactTeam
 
 	// These fields require ListRooms.Usage, and may be a few minutes old.
 	Active int64 `json:"active,omitempty"` // the time of the newest record, in Unix milliseconds
@@ -57,6 +58,7 @@ type UserJoinedRoom struct {
 
 	Title    string `json:"title,omitempty"`     // see FactTitle
 	Archived bool   `json:"archived,omitempty"`  // see FactArchived
+	Team     bool   `json:"team,omitempty"`      // see FactTeam
 	ReadOnly string `json:"read_only,omitempty"` // why the user cannot post; empty if the user can
 	// ReadOnlyNamesAt has the byte offsets of the usernames in ReadOnly, separated by spaces.
 	ReadOnlyNamesAt string `json:"read_only_names_at,omitempty"`

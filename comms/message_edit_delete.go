@@ -93,8 +93,9 @@ func (f Fields) WithChange(change string) Fields { return f.With(fieldChange, ch
 // when deleted.
 func (r Record) WithText(text string) Record {
 	isInThread, isForEveryone, isByBot := r.Fields.InThread(), r.Fields.Everyone(), r.Fields.Bot()
-	isLiteral := r.Fields.Literal()
+	isLiteral, teams := r.Fields.Literal(), r.Fields.Teams().In(text)
 	r = r.replaceText(text)
+	r.Fields = r.Fields.WithTeams(teams)
 	if isLiteral && text != "" {
 		r.Fields = r.Fields.WithLiteral(true)
 	}

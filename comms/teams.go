@@ -14,6 +14,8 @@ const (
 	fieldLargeTeams = "large_teams"
 )
 
+const fieldUnnotified = "unnotified"
+
 // Teams are the teams that a message mentions; see FactTeam. The shard determines them when it accepts the message.
 type Teams struct {
 	Small []string
@@ -25,7 +27,7 @@ func (t Teams) All() []string { return slices.Concat(t.Small, t.Large) }
 
 // In returns those of the teams that a text mentions.
 func (t Teams) In(text string) Teams {
-	if t.Small == nil && t.Large == nil {
+	if len(t.All()) == 0 {
 		return t
 	}
 	names := UnquotedAtNames(text)
@@ -54,4 +56,28 @@ func (f Fields) WithTeams(t Teams) Fields {
 		f = f.With(fieldLargeTeams, strings.Join(t.Large, " "))
 	}
 	return f
+}
+
+// Unnotified returns why a message's @here, @channel or large team notifies nobody, or "". A shard stores the message of a
+// webhook and a program's output in this form, instead of rejecting it. An edit removes the field.
+func (f Fields) Unnotified() string {
+	if !f.mayHave(fieldUnnotified) {
+		return ""
+	}
+	return f.Text(fieldUnnotified)
+}
+
+// WithUnnotified returns f without its @here, @channel and large teams, and with the reason for that.
+func (f Fields) WithUnnotified(reason string) Fields {
+	return f.WithoutAudience().WithTeams(Teams{Small: f.Teams().Small}).With(fieldUnnotified, reason)
+}
+
+// WithoutAudience returns f without the fields that tell whom a message notifies.
+func (f Fields) WithoutAudience() Fields {
+	names := []string{flagHere, flagEveryone, fieldTeams, fieldLargeTeams, fieldUnnotified}
+	if !slices.ContainsFunc(names, f.mayHave) {
+		return f
+	}
+	members, _ := f.members()
+	return fieldsWithout(members, func(name string) bool { return slices.Contains(names, name) })
 }

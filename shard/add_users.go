@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/stored"
 )
 
 // A user's room list is stored in the user's personal room. To add a room to it, the room's shard checks that the user
@@ -31,33 +32,79 @@ const (
 )
 
 // addRecipients puts a room in the lists of the users whom a stored message or edit addresses: all members of a
-// group or direct conversation, and otherwise those of addedByMention. The caller holds mu.
-func (p *partition) addRecipients(r *openRoom, stored *roomlog.Record) {
+// group or direct conversation, and otherwise those of addedByMention and addAuthor. The caller holds mu.
+func (p *partition) addRecipients(r *openRoom, record *roomlog.Record) {
 	s, name := p.server, r.Name()
-	if !s.mayAddUsers(stored) {
+	if !s.mayAddUsers(record) {
 		return
 	}
-	rec, members := room.HistoryRecord(stored, s.opts.Accounts), r.Facts().GroupMembers()
+	rec, members := room.HistoryRecord(record, s.opts.Accounts), r.Facts().GroupMembers()
 	if isConversation(name) {
 		members = comms.RoomPeople(name)
 	}
 	s.wg.Go(func() {
 		users, isMention := members, members == nil || rec.Fields.ChangesMessages()
-		if isMention {
-			users = s.addedByMention(name, rec) // This parses markup, which is too slow for mu.
+		if !isMention {
+			p.addUsers(r, rec, users, false)
+			return
 		}
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		for _, user := range users {
-			// A bot, px tail or a script is present without the room in its list. Only a mention is rare enough to ask always.
-			mayLackRoom := isMention || !r.IsPresent(user) || s.opts.Accounts.IsBot(user)
-			mayRead := s.opts.Accounts.IsReachable(user) && s.notifier.MayBeNotified(r.Facts(), user)
-			if mayLackRoom && mayRead && !s.reader(user).IsOwn(rec) {
-				call := comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Add: true}
-				s.wg.Go(func() { s.requestAddition(call) })
-			}
-		}
+		p.addUsers(r, rec, s.addedByMention(name, rec), true) // This parses markup, which is too slow for mu.
+		s.wg.Go(func() { p.addAuthor(r, rec) })
+		p.addUsers(r, rec, s.teamMembers(rec.Fields.Teams().All()), true)
 	})
+}
+
+// addUsers asks for the room of rec to be put in the lists of those users who may read it.
+func (p *partition) addUsers(r *openRoom, rec comms.Record, users []string, isMention bool) {
+	s := p.server
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, user := range users {
+		// A bot, px tail or a script is present without the room in its list. Only a mention is rare enough to ask always.
+		mayLackRoom := isMention || !r.IsPresent(user) || s.opts.Accounts.IsBot(user)
+		if mayLackRoom && s.mayBeAdded(r, rec, user) {
+			s.wg.Go(func() { s.requestAddition(additionFor(user, r.Name(), rec)) })
+		}
+	}
+}
+
+// mayBeAdded reports whether rec may put its room in a user's list. The caller holds mu.
+func (s *Server) mayBeAdded(r *openRoom, rec comms.Record, user string) bool {
+	mayRead := s.opts.Accounts.IsReachable(user) && s.notifier.MayBeNotified(r.Facts(), user)
+	return mayRead && !s.reader(user).IsOwn(rec)
+}
+
+func additionFor(user, name string, rec comms.Record) comms.Call {
+	return comms.Call{User: user, Room: name, Seq: rec.Seq, By: rec.User, Time: rec.Time, Add: true}
+}
+
+// addAuthor puts the room of a reply in the list of the user whom it answers, who may have posted with a script, without
+// joining. A user who has left the room stays out.
+func (p *partition) addAuthor(r *openRoom, reply comms.Record) {
+	s := p.server
+	to, _, isReply := reply.Answer()
+	p.mu.Lock()
+	isNeeded := isReply && !r.addedAuthors[to.User] && s.mayBeAdded(r, reply, to.User)
+	p.mu.Unlock()
+	if !isNeeded {
+		return
+	}
+	// The sender chooses the name in a reply, so only the stored message shows that the user has posted here.
+	original, err := stored.Record(s.ctx, s.opts.Log, r.Name(), to.Seq)
+	if err != nil || !original.Own || !s.reader(to.User).IsOwn(comms.Record{User: original.User, ID: original.ID}) {
+		return
+	}
+	call := additionFor(to.User, r.Name(), reply)
+	call.Reason = comms.ReasonReply
+	if !s.requestAddition(call) {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r.addedAuthors == nil {
+		r.addedAuthors = map[string]bool{}
+	}
+	r.addedAuthors[to.User] = true
 }
 
 func isConversation(name string) bool { return len(comms.RoomPeople(name)) == 2 }
@@ -67,8 +114,13 @@ func (s *Server) mayAddUsers(rec *roomlog.Record) bool {
 	if rec.IsMessage() && (group.HasName(rec.Room) || isConversation(rec.Room)) {
 		return true
 	}
+	mayBeReply := rec.IsMessage() && rec.Kind != roomlog.KindMessage && strings.Contains(rec.Content, " #")
+	if mayBeReply && !comms.IsPersonal(rec.Room) && rec.Target() != 0 {
+		return true
+	}
 	mayMention := rec.IsMessage() && (strings.Contains(rec.Content, "@") || strings.Contains(rec.Content, "＠"))
-	isMentioningEdit := rec.Kind == roomlog.KindSet && strings.Contains(rec.Content, `"mentions"`)
+	isMentioningEdit := rec.Kind == roomlog.KindSet &&
+		(strings.Contains(rec.Content, `"mentions"`) || strings.Contains(rec.Content, `"teams"`))
 	return (mayMention || isMentioningEdit) && s.addsMentionedUsers(rec.Room)
 }
 
@@ -140,7 +192,7 @@ func (s *Server) openPartitionsWithAdditions() {
 // after an error in one room.
 func (s *Server) findLastAdditions(id int, epoch uint64, found func(*roomlog.Record) error) (lastErr error) {
 	for listed, err := range roomlog.EachRoom(s.ctx, s.opts.Log, id, "") {
-		if err == nil && (s.addsMentionedUsers(listed.Name) || isConversation(listed.Name)) {
+		if err == nil && !comms.IsPersonal(listed.Name) {
 			err = s.findLastAdditionsIn(id, listed.Name, epoch, found)
 		}
 		if errors.Is(err, errPartitionEnded) || s.ctx.Err() != nil {
@@ -211,21 +263,21 @@ func (req request) addUser(c comms.SetFact) {
 	req.replyToChange(err, c.Room)
 }
 
-// requestAddition sends a comms.Call with Add set. It can be repeated safely.
-func (s *Server) requestAddition(call comms.Call) {
+// requestAddition sends a comms.Call with Add set, and reports whether it was answered. It can be repeated safely.
+func (s *Server) requestAddition(call comms.Call) bool {
 	if s.opts.SendPush == nil {
-		return
+		return false
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, addTimeout)
 	defer cancel()
 	for {
 		err := s.opts.SendPush(ctx, call)
 		if err == nil || s.ctx.Err() != nil {
-			return
+			return err == nil
 		}
 		if ctxtime.Sleep(ctx, addRetryDelay) != nil {
 			s.logger.Warn("cannot add a room to a user's room list", "user", call.User, "err", err)
-			return
+			return false
 		}
 	}
 }

@@ -121,7 +121,8 @@ func TestAuditHasEveryModerationOfAnOperator(t *testing.T) {
 			}
 			for _, row := range setting.All() {
 				value := cmp.Or(row.Values()[len(row.Choices)-1], "60")
-				if row.Key != comms.FactClosed { // Only an owner can close a room; see TestAuditRecordsOutcomes.
+				// Only an owner can close a room; see TestAuditRecordsOutcomes. A team requires a private server.
+				if row.Key != comms.FactClosed && row.Key != comms.FactTeam {
 					text := row.Describe(value, comms.InWords).Audit
 					actions = append(actions, struct{ key, value, want string }{row.Key, value, text})
 				}

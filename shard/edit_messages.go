@@ -16,6 +16,11 @@ import (
 // authors and whether they are already deleted. It starts over if the partition moves in the meantime.
 func (req request) changeMessages(c comms.SetFact) {
 	a, fact := req.actor, comms.Fact{Key: c.Key, Value: c.Value}
+	var teams comms.Teams
+	if a.mayMentionTeams(c.Room, c.Value) {
+		req.session.flushAndDelegate() // The reads may block, and must not delay commits.
+		teams = req.session.server.findTeams(req.session.ctx, c.Value)
+	}
 	for {
 		p, r, _, err := a.enterRoom(c.Room, room.ActSet)
 		if err != nil {
@@ -42,7 +47,7 @@ func (req request) changeMessages(c comms.SetFact) {
 			p.endRead(since)
 			req.replyToChange(err, c.Room)
 		default:
-			req.queueMessageChange(p, r, c, messages, former, since)
+			req.queueMessageChange(p, r, c, teams, messages, former, since)
 		}
 		p.mu.Unlock()
 		if !moved {
@@ -52,8 +57,11 @@ func (req request) changeMessages(c comms.SetFact) {
 }
 
 // queueMessageChange queues the record of an edit, a deletion or a reaction. The since parameter collects the changes
-// that other commands have made to the messages after they were read from the log. The caller holds p.mu.
-func (req request) queueMessageChange(p *partition, r *openRoom, c comms.SetFact, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead) {
+// that other commands have made to the messages after they were read from the log. teams are those that an edit
+// mentions. The caller holds p.mu.
+func (req request) queueMessageChange(
+	p *partition, r *openRoom, c comms.SetFact, teams comms.Teams, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead,
+) {
 	fact := comms.Fact{Key: c.Key, Value: c.Value}
 	change := &room.Change{FormerTopic: former, Answer: func(err error) {
 		if _, changes := fact.Messages(); changes && fact.Value == "" && err == nil {
@@ -70,6 +78,9 @@ func (req request) queueMessageChange(p *partition, r *openRoom, c comms.SetFact
 		isEdit := len(change.Replaced) > 0 && fact.Value != ""
 		if isEdit && c.Replaces != "" && c.Replaces != comms.HashText(messages[0].Body()) {
 			return false, comms.ErrEditConflict
+		}
+		if isEdit && len(teams.Small) > 0 {
+			room.AddEditedTeams(record, &messages[0], &change.Replaced[0], teams)
 		}
 		return len(change.Replaced) > 0, err
 	}

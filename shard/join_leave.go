@@ -139,7 +139,7 @@ func (r *openRoom) joinResponse(person *room.Person) comms.UserJoinedRoom {
 	entry, head := r.Facts().Entry(), r.Head()
 	readOnly, namesAt := r.Facts().ReadOnly(person)
 	return comms.UserJoinedRoom{
-		Room: r.Name(), Description: entry.Description, Title: entry.Title, Archived: entry.Archived,
+		Room: r.Name(), Description: entry.Description, Title: entry.Title, Archived: entry.Archived, Team: entry.Team,
 		Head: head.Seq, HeadEpoch: head.Epoch, Epoch: r.partition.epoch, Shard: r.partition.server.opts.Name,
 		Keeps: r.retentionPeriod().Milliseconds(), First: r.First(), ReadOnly: readOnly, ReadOnlyNamesAt: namesAt,
 		Audience: r.audience, Slow: r.SlowModeInterval(person.User).Milliseconds(),

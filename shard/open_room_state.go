@@ -18,6 +18,9 @@ type openRoom struct {
 	takenNames []string      // guest names that have since been registered, as last sent to subscribers
 	meter      *trafficMeter // nil if the room has no recent traffic
 
+	// addedAuthors has the users whom addAuthor has handled, so that a long thread costs one request.
+	addedAuthors map[string]bool
+
 	audience      comms.Audience // as last sent to subscribers
 	audienceEvent []byte         // the last change of audience, for subscribers that have missed it; nil if there was none
 

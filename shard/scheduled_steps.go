@@ -69,6 +69,9 @@ func (a *actor) postScheduled(ctx context.Context, entry schedule.Entry) error {
 		return err
 	}
 	rec := scheduler.Record(a.User, text, entry)
+	if a.mayMentionTeams(entry.Room, text) {
+		rec = room.WithTeams(rec, s.findTeams(ctx, text))
+	}
 	_, err = p.storeInRoom(ctx, entry.Room, func(r *openRoom, outcome chan<- room.Outcome) {
 		check := func() error {
 			if entry.After+1 < r.First() {

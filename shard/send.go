@@ -31,8 +31,8 @@ func (s *session) submitFromReadBuffer(v comms.SendView) {
 }
 
 // submit queues a message or topic from an actor. Only the session's reader goroutine calls it, which keeps an
-// actor's records in order. In the common case of a new message for a joined, open room, it does no I/O, waits only for
-// locks, and passes through the loop once.
+// actor's records in order. In the common case of a new message for a joined, open room, it does no I/O unless it has a
+// mention, waits only for locks, and passes through the loop once.
 //
 // A resent message may be stored already. The room remembers its newest messages, and acknowledges their duplicates. If
 // the first copy could be older than those, submit searches the log, and then offers the message to the room again.
@@ -41,6 +41,7 @@ func (a *actor) submit(rec roomlog.Record, attempt room.Attempt) {
 		a.dedup = nil // The client has finished resending, so the results of earlier searches of the log can be freed.
 	}
 	a.session.prepareBotAPI() // It may block once, on a server with bots; see post_stamps.go.
+	rec = a.withTeams(rec)
 	for {
 		p, r := a.lockRoomOrReject(&rec, attempt)
 		if r == nil {

@@ -2,6 +2,7 @@ package atname
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -47,6 +48,23 @@ func TestAddedOmitsEarlierMentions(t *testing.T) {
 		got := Added(c.before, c.after, func(user string) bool { return user != "nobody" })
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%q edited to %q: got %q, want %q", c.before, c.after, got, c.want)
+		}
+	}
+}
+
+func TestDashesAfterANameArePunctuation(t *testing.T) {
+	accounts := []string{"bob", "bob-2", "a--b", "cy-"}
+	for text, want := range map[string]string{
+		"@bob- look": "bob", "@bob--thanks": "bob", "@bob-2-": "bob-2", "@bob-thanks": "", "@a--b @cy-": "a--b cy-", "@-- @-": "",
+	} {
+		got := Find(text, func(user string) bool { return slices.Contains(accounts, user) })
+		if strings.Join(got, " ") != want {
+			t.Errorf("%q mentions %q, want %q", text, got, want)
+		}
+		for _, user := range accounts {
+			if Mentions(text, user) != slices.Contains(got, user) {
+				t.Errorf("%q: Mentions and Find disagree about %s", text, user)
+			}
 		}
 	}
 }

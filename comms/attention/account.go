@@ -27,6 +27,15 @@ func NewReader(user string, personal map[string]string, isPrivateServer bool) Re
 	return r
 }
 
+// KeywordsValue reverses Keywords.
+func KeywordsValue(words []string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = strconv.Quote(word)
+	}
+	return "[" + strings.Join(quoted, ", ") + "]"
+}
+
 // Keywords parses the value of FactKeywords, a list such as ["release", "on fire"]. It returns at most
 // comms.MaxUnreadWords, and stops at anything that is not a quoted word.
 func Keywords(value string) (words []string) {

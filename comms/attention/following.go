@@ -54,6 +54,9 @@ func (r Reader) IsInvolvedBy(rec comms.Record) bool {
 func MayInvolve(rec comms.Record, isPrivateServer bool) []string {
 	_, text, _ := rec.Answer()
 	names := append(textformat.AtNames(text), rec.User, Addressee(text))
+	if strings.Contains(text, "-") {
+		names = append(names, textformat.AtUsers(text, func(string) bool { return true })...)
+	}
 	if isPrivateServer {
 		return names
 	}

@@ -95,6 +95,13 @@ var table = []Setting{
 		},
 	},
 	{
+		Key: "team", Label: "team", Audit: "made the room a team", IsListed: true,
+		Choices: []Choice{
+			{Record: "turned off mentions of the room as a team", Audit: "ended the room's team"},
+			{Value: "yes", Record: "made the room a team, whose members can be mentioned together", Shown: "yes"},
+		},
+	},
+	{
 		Key: "slow", Label: "slow mode", Audit: "changed the pause between messages", Format: Number, Max: 3600,
 		Choices: []Choice{{Record: "turned slow mode off"}},
 		Other:   Choice{Record: "set slow mode to one message every {} s", Shown: "one message every {} s"},

@@ -11,7 +11,11 @@ import (
 
 // Reference is the room or the user that a word such as #general or @ada names. Neither needs to exist, and
 // the name may be too long to be valid.
-type Reference struct{ Room, User string }
+type Reference struct {
+	Room, User string
+	// Dashed is the whole word if User ends before a dash, as in "@bob-" and "@bob--thanks". It is a valid username too.
+	Dashed string
+}
 
 // IsReference reports whether a room or a user is named.
 func (r Reference) IsReference() bool { return r != Reference{} }
@@ -47,15 +51,28 @@ func FindReferences(text string, found func(from, to int, r Reference)) {
 		sign, size := utf8.DecodeRuneInString(text[m[0]:])
 		switch name := strings.ToLower(text[m[0]+size : m[1]]); {
 		case sign != '#':
-			found(m[0], m[1], Reference{User: name})
+			r := userReference(name)
+			found(m[0], m[0]+size+len(r.User), r)
 		case !notRoom.MatchString(name):
 			found(m[0], m[1], Reference{Room: name})
 		}
 	}
 }
 
+// userReference returns the reference of the word after an @. A hyphen at its end, or two in a row, are punctuation.
+func userReference(word string) Reference {
+	name, _, _ := strings.Cut(word, "--")
+	if name = strings.TrimSuffix(name, "-"); name == word || name == "" {
+		return Reference{User: word}
+	}
+	return Reference{User: name, Dashed: word}
+}
+
 // AtNames returns the name of each @name in a message that is outside code and links, in lowercase.
-func AtNames(text string) (names []string) {
+func AtNames(text string) []string { return AtUsers(text, func(string) bool { return false }) }
+
+// AtUsers is like AtNames, but returns a Reference.Dashed instead of its name if isUser reports that it is a username.
+func AtUsers(text string, isUser func(name string) bool) (names []string) {
 	defer contain.Recover(nil)
 	if !strings.ContainsAny(text, "@＠") {
 		return nil
@@ -69,7 +86,9 @@ func AtNames(text string) (names []string) {
 			continue
 		}
 		FindReferences(text[at:end], func(_, _ int, r Reference) {
-			if r.User != "" {
+			if r.Dashed != "" && isUser(r.Dashed) {
+				names = append(names, r.Dashed)
+			} else if r.User != "" {
 				names = append(names, r.User)
 			}
 		})

@@ -19,6 +19,9 @@ func (f *Facts) Addition(c comms.Call, accounts Inviters) (fact comms.Fact, adds
 		return fact, false
 	}
 	entry, read := roomlist.Public(f.Set, c.Room), max(c.Seq, 1)-1
+	if entry.IsLeft && c.Reason == comms.ReasonReply { // Only a mention brings back a user who has left.
+		return fact, false
+	}
 	isNews := !entry.IsListed || read < entry.After // The calls for several mentions arrive in any order.
 	if !entry.IsListed {
 		entry.Place = f.countKind(comms.FactJoined) + 1

@@ -83,7 +83,8 @@ func WithText(change, message *roomlog.Record) roomlog.Record {
 	}
 	words, fields, _ := comms.SplitContent(change.Content)
 	prefix := strings.TrimSuffix(fact.Value, message.Body())
-	filled.Content = comms.JoinContent(words, fact.Fields().WithAddedMentions(fields.AddedMentions()).WithReplyPrefix(prefix))
+	added := fact.Fields().WithAddedMentions(fields.AddedMentions()).WithTeams(fields.Teams())
+	filled.Content = comms.JoinContent(words, added.WithReplyPrefix(prefix))
 	return filled
 }
 

@@ -191,6 +191,8 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		return NotAllowed(user + " is an external user, and cannot own a room")
 	case f.IsDirect() && (fact.Key == comms.FactTitle || fact.Key == comms.FactArchived):
 		return NotAllowed("a direct conversation or a group cannot have a title or be archived")
+	case fact.Key == comms.FactTeam && fact.Value != "" && f.checkTeam(person) != nil:
+		return f.checkTeam(person)
 	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.
 		return nil
 	case !givesUp && f.GroupMembers() != nil:

@@ -63,7 +63,9 @@ func (f *Facts) Archived() bool { return f.Set[comms.FactArchived] != "" }
 
 // Entry returns the room as room lists describe it.
 func (f *Facts) Entry() comms.Room {
-	return comms.Room{Name: f.Room, Description: f.Topic, Title: f.Set[comms.FactTitle], Archived: f.Archived()}
+	return comms.Room{
+		Name: f.Room, Description: f.Topic, Title: f.Set[comms.FactTitle], Archived: f.Archived(), Team: f.Set[comms.FactTeam] != "",
+	}
 }
 
 // Label returns a room's name for an error message. Users never see the full names of private rooms.
