@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
+	"positivity-exchange/comms/textformat"
 	"positivity-exchange/resources/contain"
 )
 
@@ -179,10 +181,50 @@ func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 	head := joinNonBlank(" · ", joinNonBlank(" ", statusEmoji(shared.firing), name, summary), shorten(formatLabels(shared.labels, nil), maxLabelText),
 		alertCountText(entries), firingPeriodText(shared, old, len(absent) > 0), shorten(oneLine(shared.link), maxLabelText))
 	text := assembleAlertMessage(head, details, entries)
+	if lost := lostLines(old.Text, text); lost != "" {
+		text = assembleAlertMessage(head, joinNonBlank("\n", lost, details), entries)
+	}
 	if m := headLine.FindStringSubmatch(old.Text); m != nil && m[3] != "" {
 		return ClaimedBy(text, strings.TrimSuffix(strings.TrimPrefix(m[3], " · "), " has it"))
 	}
 	return text
+}
+
+// lostLines returns the lines of an alert message that have a mention or a link which its next text lacks. Templates often
+// add those only while an alert fires. Of a line that shows a status, it returns only the mention or the link.
+func lostLines(old, next string) string {
+	known, all := mentionsAndLinks(next), mentionsAndLinks(old)
+	var lines []string
+	for line := range strings.Lines(old) {
+		var lost []string
+		found := mentionsAndLinks(line)
+		for _, key := range slices.Sorted(maps.Keys(found)) {
+			if known[key] == "" && all[key] != "" { // The line may be a part of a code block.
+				known[key], lost = found[key], append(lost, found[key])
+			}
+		}
+		switch {
+		case lost == nil:
+		case markedLine.MatchString(line), strings.Contains(line, fence):
+			lines = append(lines, strings.Join(lost, " "))
+		default:
+			lines = append(lines, strings.TrimSpace(line))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// mentionsAndLinks returns those of a text, by a key that omits a link's query, which often has the current time.
+func mentionsAndLinks(text string) map[string]string {
+	found := map[string]string{}
+	for _, name := range textformat.AtNames(text) {
+		found["@"+name] = "@" + name
+	}
+	for _, at := range linktext.Find(text) {
+		key, _, _ := strings.Cut(text[at[0]:at[1]], "?")
+		found[key] = text[at[0]:at[1]]
+	}
+	return found
 }
 
 // assembleAlertMessage joins the parts of an alert message. Every listed alert keeps its first line, and details are

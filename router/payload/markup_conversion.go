@@ -3,11 +3,13 @@ package payload
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"positivity-exchange/client/markup"
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/textformat"
 )
 
@@ -23,6 +25,14 @@ var (
 	// between them is ordinary text.
 	slackTags = regexp.MustCompile(`<([@#][^|<>\s\x00]+|!(?:here|channel|group|everyone|(?:subteam|date)\^[^|<>\n\x00]+)|` +
 		`(?:[a-zA-Z][\w+.-]*://|mailto:|tel:)[^|<>\s\x00]+)(?:\|([^>]*))?>`)
+	// A tag may touch other text, which would become a part of an @name.
+	beforeMention = regexp.MustCompile(`([\p{Latin}\d>=&#\\])(<(?:@|!here|!channel|!everyone|!group|!subteam))`)
+	afterMention  = regexp.MustCompile(`(<(?:@|!here|!channel|!everyone|!group|!subteam)[^<>\n]*>)([\p{Latin}\d])`)
+	// foreignID matches the ID of a user or a group in Slack or Discord, which means nothing in px.
+	foreignID = regexp.MustCompile(`^(?:[BSUW][A-Z]*\d[A-Z\d]*|[!&]?\d+)$`)
+	// broadcastTag matches a tag with which a sender asks to notify the room.
+	broadcastTag = regexp.MustCompile(`<!(?:here|channel|everyone|group)[|>]`)
+
 	slackEscapes = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
 	discordTimes = regexp.MustCompile(`<t:(\d{1,11})(?::\w)?>`)
 	boldWords    = regexp.MustCompile(`\*\*([^*\s](?:[^*\n]*[^*\s])?)\*\*`)
@@ -38,13 +48,40 @@ var (
 // convertChatMarkup converts the links, mentions, times and Markdown of other chats to px's markup. Code is unchanged.
 func convertChatMarkup(text string, slack bool) string {
 	return convertOutsideCode(text, func(text string) string {
-		text = replaceSlackTags(text, textWithLink, func(_, id, label string) string { return cmp.Or(label, id) })
+		text = afterMention.ReplaceAllString(beforeMention.ReplaceAllString(text, "$1 $2"), "$1 $2")
+		text = replaceSlackTags(text, textWithLink, convertMention)
 		text = replace(text, discordTimes, nil, func(m []string) string { return cmp.Or(formatTimestamp(m[1]), m[0]) })
 		if slack {
 			text = slackEscapes.Replace(text)
 		}
 		return convertMarkdown(text)
 	})
+}
+
+// convertMention returns the @name for a mention that has a name in its ID or its label, and otherwise plain text. A label
+// with several words gets no @, because its first word may be another user's username.
+func convertMention(sign, id, label string) string {
+	name, isGroup := strings.CutPrefix(id, "subteam^")
+	switch {
+	case sign == "!" && id == "group":
+		return "@channel"
+	case sign == "!" && textformat.MeansRoom(id):
+		return "@" + id
+	case sign != "@" && !isGroup:
+		return cmp.Or(label, id)
+	case foreignID.MatchString(name):
+		name = strings.TrimPrefix(label, "@")
+	}
+	if comms.CheckRoomName(strings.ToLower(name)) != nil {
+		return cmp.Or(strings.TrimPrefix(label, "@"), id)
+	}
+	return "@" + name
+}
+
+// asksForBroadcast reports whether a payload has Slack's markup for @here or @channel. The plain words notify nobody,
+// because they may be quoted from anywhere.
+func asksForBroadcast(v *value) bool {
+	return broadcastTag.MatchString(v.text) || v.get("type").str() == "broadcast" || slices.ContainsFunc(v.items, asksForBroadcast)
 }
 
 // replaceSlackTags replaces Slack's links and mentions. The sign of a mention is "@", "#" or "!".

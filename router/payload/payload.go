@@ -33,6 +33,8 @@ type Notice struct {
 	Repeats  bool    // the sender retries failed requests, but provides no delivery ID
 	AsJSON   bool    // the sender expects ntfy's JSON response instead of "ok"
 	Topic    string  // the ntfy topic, from JSON or a form
+
+	Broadcasts bool // an @here or @channel in Text is meant to notify the room
 }
 
 // ErrTooLarge is wrapped by the errors for a body that has too many parts or is nested too deeply.
@@ -84,6 +86,7 @@ func (n *Notice) readBody(req *http.Request, body []byte) error {
 		n.Group, n.Text = hash(root.get("groupKey").str(), 8), n.Alerts.Plan(nil).Text
 		return nil
 	}
+	n.Broadcasts = asksForBroadcast(root) || asksForBroadcast(form)
 	n.Literal = c.hasUnfencedFile || (raw == nil && c.fields == nil && IsLog(req) && !asksForMarkdown(req))
 	if raw == nil || !n.readEvent(req, raw) {
 		if n.Text, err = addNtfyHeaderFields(req, c.display(req, root, raw), n.Literal); err != nil {

@@ -232,6 +232,8 @@ func richText(elements *value) string {
 		switch {
 		case e.get("type").str() == "emoji":
 			text = expandEmojiNames(":" + e.takeText("name") + ":")
+		case slices.Contains([]string{"user", "usergroup", "broadcast"}, e.get("type").str()):
+			text = convertMention("@", text, "")
 		case e.get("style").get("code").str() == "true":
 			text = "`" + text + "`"
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/client"
@@ -84,26 +85,38 @@ func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, o
 
 // Say implements webhook.Rooms. It joins the room separately for each message: if the same message also arrives
 // through another router, the shard ends one of the two subscriptions and drops its pending messages.
-func (t webhookRooms) Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error {
+func (t webhookRooms) Say(ctx context.Context, who comms.Person, p client.Pending, again bool) (string, error) {
 	unstored, err := p.Parts()
 	if err != nil {
-		return err
+		return "", err
+	}
+	var unnotified atomic.Value
+	unnotified.Store("")
+	var onRecord func(comms.Record)
+	if strings.ContainsAny(p.Content, "@＠") {
+		onRecord = func(rec comms.Record) {
+			if reason := rec.Fields.Unnotified(); reason != "" && rec.User == who.User && strings.HasPrefix(rec.ID, p.ID) {
+				unnotified.Store(reason)
+			}
+		}
 	}
 	for {
-		stored, err := t.postOnce(ctx, who, unstored, again)
+		stored, err := t.postOnce(ctx, who, unstored, again, onRecord)
 		if refused, ok := errors.AsType[*client.RefusedError](err); err == nil || ctx.Err() != nil || ok && refused.Code != comms.CodeReplaced && refused.Code != comms.CodeBadRange { // CodeBadRange is retried: retention may just have removed more records
-			return err
+			return unnotified.Load().(string), err
 		}
 		unstored, again = unstored[stored:], true
 		if err := ctxtime.Sleep(ctx, retryDelay); err != nil {
-			return err
+			return "", err
 		}
 	}
 }
 
 // postOnce joins the room, posts the parts of a message in order, and returns how many were stored.
-func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []client.Pending, again bool) (stored int, err error) {
-	s, seat, joined, err := t.join(ctx, who, parts[0].Room, nil)
+func (t webhookRooms) postOnce(
+	ctx context.Context, who comms.Person, parts []client.Pending, again bool, onRecord func(comms.Record),
+) (stored int, err error) {
+	s, seat, joined, err := t.join(ctx, who, parts[0].Room, onRecord)
 	if err != nil {
 		return 0, err
 	}

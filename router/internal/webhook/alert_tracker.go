@@ -54,51 +54,52 @@ type alertMessage struct {
 
 // postAlerts posts a message for alerts that have not been announced in the room yet, and edits the messages about
 // the others.
-func (h *Handler) postAlerts(ctx context.Context, from *authenticatedWebhook, n payload.Notice) error {
+func (h *Handler) postAlerts(ctx context.Context, from *authenticatedWebhook, n payload.Notice) (unnotified string, err error) {
 	b := h.acquireTracker(from)
 	defer h.releaseTracker(b)
 	select {
 	case <-b.ready:
 	case <-ctx.Done():
-		return ctx.Err()
+		return "", ctx.Err()
 	}
 	if b.err != nil {
-		return b.err
+		return "", b.err
 	}
 	for ctx.Err() == nil {
 		plan := n.Alerts.Plan(b.messagesOfGroup(n.Group))
 		if plan.Text != "" {
-			if err := b.post(ctx, n.Group, plan); err != nil {
-				return err
+			if unnotified, err = b.post(ctx, n.Group, plan); err != nil {
+				return "", err
 			}
 			continue
 		}
 		if err := b.editAll(ctx, plan.Edits); !errors.Is(err, errExpired) {
-			return err
+			return unnotified, err
 		}
 	}
-	return ctx.Err()
+	return "", ctx.Err()
 }
 
 // post stores a new alert message and waits until the tracker has received its record. Routers that announce the same
 // alert use the same message ID, so the room stores only one of their messages. The caller then calls Alerts.Plan
 // again, which shows whether the stored message covers all of this router's alerts.
-func (b *alertTracker) post(ctx context.Context, group string, plan payload.AlertPlan) error {
+func (b *alertTracker) post(ctx context.Context, group string, plan payload.AlertPlan) (unnotified string, err error) {
 	key := plan.Key
 	for {
 		isPosted := func() bool {
 			return slices.ContainsFunc(b.messagesOfGroup(group), func(m payload.AlertMessage) bool { return m.Key == key })
 		}
 		p := client.Pending{Room: b.from.Room, ID: attention.AlertPrefix + group + "." + key, Content: plan.Text, Kind: comms.KindMessage}
-		if err := b.handler.Rooms.Say(ctx, b.from.person(), p, true); err != nil && refusal.Code(err) != comms.CodeConflict {
-			return err
+		unnotified, err = b.handler.Rooms.Say(ctx, b.from.person(), p, true)
+		if err != nil && refusal.Code(err) != comms.CodeConflict {
+			return "", err
 		}
 		for range maxRecordPolls {
 			if isPosted() {
-				return nil
+				return unnotified, nil
 			}
 			if err := ctxtime.Sleep(ctx, recordPollInterval); err != nil {
-				return err
+				return "", err
 			}
 		}
 		// No record has arrived, so the shard took the message for a duplicate of one that has expired or that the

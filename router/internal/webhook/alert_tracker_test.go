@@ -38,16 +38,16 @@ func (r *alertRoom) store(record comms.Record) {
 	}
 }
 
-func (r *alertRoom) Say(_ context.Context, who comms.Person, p client.Pending, _ bool) error {
+func (r *alertRoom) Say(_ context.Context, who comms.Person, p client.Pending, _ bool) (string, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	i := slices.IndexFunc(r.records, func(record comms.Record) bool { return record.ID == p.ID })
 	if i < 0 {
 		r.store(comms.Record{User: who.User, ID: p.ID, Content: p.Content})
 	} else if r.records[i].Content != p.Content {
-		return &client.RefusedError{Code: comms.CodeConflict}
+		return "", &client.RefusedError{Code: comms.CodeConflict}
 	}
-	return comms.CheckID(p.ID)
+	return "", comms.CheckID(p.ID)
 }
 
 func (r *alertRoom) Edit(_ context.Context, _ comms.Person, _ string, seq uint64, text string) error {
@@ -92,7 +92,7 @@ func (r *alertRoom) startRouter(t *testing.T) func(status string, hosts ...strin
 		if err == nil {
 			ctx, cancel := context.WithTimeout(t.Context(), storeTimeout)
 			defer cancel()
-			err = h.postAlerts(ctx, &authenticatedWebhook{Webhook: accounts.Webhook{User: "alerts"}}, n)
+			_, err = h.postAlerts(ctx, &authenticatedWebhook{Webhook: accounts.Webhook{User: "alerts"}}, n)
 		}
 		if err != nil {
 			t.Error(err)

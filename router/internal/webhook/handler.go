@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -17,6 +18,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/parts"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/atname"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/resources/contain"
 	"positivity-exchange/router/payload"
@@ -34,8 +36,8 @@ const (
 // Rooms gives the Handler access to the cluster's rooms. The router implements it.
 type Rooms interface {
 	// Say posts a message of up to parts.MaxText bytes, and returns once it is stored. again means that it may be
-	// stored already.
-	Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error
+	// stored already. For unnotified, see comms.Fields.Unnotified.
+	Say(ctx context.Context, who comms.Person, p client.Pending, again bool) (unnotified string, err error)
 	// Edit replaces the text of one of the user's messages.
 	Edit(ctx context.Context, who comms.Person, room string, seq uint64, text string) error
 	// History returns a page of a room's records.
@@ -140,6 +142,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	if n.omitted > 0 {
 		answer = "stored without its middle, " + omissionNotice(n.omitted) + "\n"
 	}
+	if warning := cmp.Or(n.unnotified, n.overLimit); warning != "" && err == nil {
+		w.Header().Set("Px-Warning", warning)
+	}
 	switch {
 	case errors.As(err, &refused):
 		http.Error(w, refused.message, refused.status)
@@ -165,6 +170,8 @@ type post struct {
 	payload.Notice
 	bodyHash [sha256.Size]byte
 	omitted  int64 // bytes that are missing from the middle of Text
+
+	unnotified, overLimit string // why a mention notifies fewer users than it names, for the sender
 }
 
 // process authenticates, reads and stores a request, and returns its parsed form.
@@ -218,9 +225,11 @@ func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err
 	case p.Text == "":
 		return p, errEmpty
 	case p.Group != "":
-		return p, h.postAlerts(ctx, from, p.Notice)
+		p.unnotified, err = h.postAlerts(ctx, from, p.Notice)
+	default:
+		p.unnotified, err = h.deliver(ctx, req.Context(), from, p)
 	}
-	return p, h.deliver(ctx, req.Context(), from, p)
+	return p, err
 }
 
 // topicField matches a token in the field topic of JSON, a form or a multipart form.
@@ -272,6 +281,7 @@ func parse(req *http.Request, u upload) (p post, err error) {
 	case len(p.Text) > parts.MaxText:
 		p.Text, p.omitted = omitMiddle(p.Text, p.omitted)
 	}
+	p.overLimit = atname.LimitNotice(p.Text)
 	return p, nil
 }
 

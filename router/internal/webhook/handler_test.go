@@ -20,12 +20,12 @@ import (
 // stalledRoom is a Rooms in which posts to #down block until they are cancelled.
 type stalledRoom struct{ Rooms }
 
-func (stalledRoom) Say(ctx context.Context, _ comms.Person, p client.Pending, _ bool) error {
+func (stalledRoom) Say(ctx context.Context, _ comms.Person, p client.Pending, _ bool) (string, error) {
 	if p.Room != "down" {
-		return nil
+		return "", nil
 	}
 	<-ctx.Done()
-	return ctx.Err()
+	return "", ctx.Err()
 }
 
 // TestStalledWebhookDoesNotBlockOthers covers a webhook whose requests never end and whose room stores nothing.

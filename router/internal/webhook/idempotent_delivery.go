@@ -28,11 +28,13 @@ type delivery struct {
 	awaited bool          // a request is waiting for the result; guarded by Handler.mu
 	done    chan struct{} // closed when the result is known
 	err     error         // the result; valid once done is closed
+
+	unnotified string // a part of the result; see Rooms.Say
 }
 
 // deliver stores a message and waits for the result. It returns early if ctx ends or the sender disconnects, which
 // cancels sender, but the message is still stored. A retry waits for the delivery that is already in progress.
-func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhook, n post) error {
+func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhook, n post) (unnotified string, err error) {
 	// Different bodies can have the same text, and headers and the URL also affect the text.
 	key := from.key + n.Delivery + string(n.bodyHash[:]) + textHash(n.Text)
 	defer contain.Crash()
@@ -44,7 +46,7 @@ func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhoo
 		slots := int64(1 + len(n.Text)/comms.MaxContent)
 		if !from.unstored.TryAcquire(slots) {
 			h.mu.Unlock()
-			return errBusy
+			return "", errBusy
 		}
 		d = &delivery{done: make(chan struct{})}
 		h.deliveries[key] = d
@@ -71,16 +73,17 @@ func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhoo
 	defer h.mu.Unlock()
 	d.awaited = false
 	if err := cmp.Or(sender.Err(), ctx.Err()); err != nil {
-		return err
+		return "", err
 	}
 	h.forgetDelivery(key, d) // The sender gets the result, so its next request is not a retry.
-	return d.err
+	return d.unnotified, d.err
 }
 
 // store posts a delivery under an ID by which the room recognises a retry.
 func (h *Handler) store(d *delivery, key string, from *authenticatedWebhook, n post) {
 	p := client.Pending{Room: from.Room, Content: n.Text, Kind: comms.KindMessage, Literal: n.Literal}
 	d.err = contain.Run(h.ctx, func(ctx context.Context) (err error) {
+		p.Here, p.Everyone = n.Broadcasts && comms.MentionsHere(n.Text), n.Broadcasts && comms.MentionsEveryone(n.Text)
 		switch {
 		case n.Delivery != "":
 			p.ID = attention.DeliveryPrefix + n.Delivery
@@ -91,7 +94,8 @@ func (h *Handler) store(d *delivery, key string, from *authenticatedWebhook, n p
 		default:
 			p.ID = attention.WebhookPrefix + comms.NewSessionID()
 		}
-		return h.Rooms.Say(ctx, from.person(), p, n.Delivery != "" || n.Repeats)
+		d.unnotified, err = h.Rooms.Say(ctx, from.person(), p, n.Delivery != "" || n.Repeats)
+		return err
 	})
 	close(d.done)
 	time.AfterFunc(retryWindow, func() {

@@ -58,7 +58,7 @@ func (r *recorder) History(context.Context, comms.History) (comms.HistoryPage, e
 	return comms.HistoryPage{Records: slices.Clone(r.records)}, nil
 }
 
-func (r *recorder) Say(_ context.Context, who comms.Person, p client.Pending, _ bool) error {
+func (r *recorder) Say(_ context.Context, who comms.Person, p client.Pending, _ bool) (string, error) {
 	if r.stalled != nil {
 		<-r.stalled
 	}
@@ -68,7 +68,7 @@ func (r *recorder) Say(_ context.Context, who comms.Person, p client.Pending, _ 
 		record := comms.Record{Seq: uint64(len(r.records) + 1), User: who.User, ID: p.ID, Time: time.Now().UnixMilli()}
 		r.texts, r.records = append(r.texts, p.Content), append(r.records, record)
 	}
-	return parts.Check(p.Content)
+	return "", parts.Check(p.Content)
 }
 
 // take returns and forgets the stored messages.
