@@ -43,6 +43,7 @@ type Joined struct {
 	Own         []string       // the Users who are logged in to an account rather than guests
 	Title       string         // see comms.FactTitle
 	Archived    bool           // see comms.FactArchived
+	Team        bool           // see comms.FactTeam
 	ReadOnly    string         // see Session.ReadOnly
 
 	ReadOnlyNamesAt string        // see comms.UserJoinedRoom

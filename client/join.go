@@ -204,7 +204,7 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 		s.events.add(Joined{
 			Room: e.Room, Users: e.Users, Count: e.Count, Own: e.Own, Description: e.Description,
 			Head: r.position.head, Epoch: e.Epoch, Keeps: time.Duration(e.Keeps) * time.Millisecond, First: e.First,
-			Title: e.Title, Archived: e.Archived, ReadOnly: e.ReadOnly, ReadOnlyNamesAt: e.ReadOnlyNamesAt,
+			Title: e.Title, Archived: e.Archived, Team: e.Team, ReadOnly: e.ReadOnly, ReadOnlyNamesAt: e.ReadOnlyNamesAt,
 			Slow:     milliseconds(e.Slow),
 			Audience: e.Audience,
 		})

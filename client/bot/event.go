@@ -26,7 +26,8 @@ type Event struct {
 	Type string `json:"type"`
 	Message
 	// Reason tells why a message addresses the bot, by the rule of the clients' Activity: comms.ReasonDirect,
-	// ReasonMention, ReasonReply, ReasonThread or ReasonEveryone. An edit that adds a mention has ReasonMention.
+	// ReasonMention, ReasonReply, ReasonThread or ReasonEveryone. An edit that adds a mention has ReasonMention. In a
+	// room whose notification level is "always", other messages have ReasonAlways.
 	Reason string `json:"reason,omitempty"`
 	Cursor string `json:"cursor"` // identifies the event, for Bot.Acknowledge and Draft.ID
 	// TargetTime is, for a deletion or a reaction, when its message was posted. It is 0 if that message has expired.
@@ -108,6 +109,11 @@ func (in *inbox) newMessage(ctx context.Context, c converter, rec comms.Record) 
 		if e.Reason, err = in.rooms[c.room].reasons.of(ctx, in.session.Unread, c.room, rec.Seq); err != nil {
 			return nil, err
 		}
+	}
+	if level := attention.Level(in.values, c.room); e.Reason == "" && level == attention.LevelAlways {
+		e.Reason = in.reader.ReasonAt(level, rec, isDirect)
+	} else if !attention.Counts(e.Reason, level) {
+		e.Reason = ""
 	}
 	if e.Reason == "" && !in.opts.All {
 		return nil, nil

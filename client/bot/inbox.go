@@ -76,6 +76,7 @@ type inbox struct {
 	handle   func(Event) error
 	isDirect func(ctx context.Context, room string) (bool, error)
 	reader   attention.Reader
+	values   map[string]string // the account's settings, from which reader derives
 	follower follow.Follower
 	personal string            // the account's personal room, which holds its room list and its positions
 	rooms    map[string]*place // the rooms that are joined, or in joins

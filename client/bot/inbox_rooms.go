@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/refusal"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/resources/contain"
 )
@@ -27,11 +28,19 @@ func (in *inbox) applyPersonal(ctx context.Context, event client.Event) error {
 		if at, _ := comms.ParsePosition(steps.Fact.Value); at != nil && in.rooms[room] != nil {
 			in.rooms[room].saved = at.Seq
 		}
+	} else if steps.Fact.Key != "" && in.values != nil {
+		in.values[steps.Fact.Key] = steps.Fact.Value
+		in.applySettings(in.values)
 	}
 	if steps.Reload || steps.Join != "" || steps.Leave != "" {
 		return in.sync(ctx)
 	}
 	return nil
+}
+
+// applySettings makes the inbox follow the account's keywords, teams, ignore list and notification levels.
+func (in *inbox) applySettings(values map[string]string) {
+	in.values, in.reader = values, attention.NewReader(in.reader.User, values, in.reader.IsPrivateServer)
 }
 
 // Membership implements follow.Rooms.
@@ -43,6 +52,7 @@ func (in *inbox) sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	in.applySettings(values)
 	listed := roomlist.Rooms(facts)
 	for room := range in.rooms {
 		if _, isListed := listed[room]; !isListed {

@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 )
 
 // Set changes, saves and applies a setting. A remote guest's settings are not saved. Without a value, it lists the
@@ -38,6 +39,10 @@ func (c *commands) Set(args string) bool {
 		return c.setZone(value)
 	case comms.FactOrder:
 		return c.setOrder(value)
+	case keywordsSetting:
+		if c.session != nil && c.session.Own() && !c.opts.Remote {
+			return c.setKeywords(value)
+		}
 	case comms.FactQuiet:
 		if value == "off" {
 			value = ""
@@ -57,6 +62,8 @@ func (c *core) effectiveValue(s profile.Setting) string {
 	switch {
 	case s.Name == comms.FactOrder && c.st.Personal.SortsByName():
 		return "name"
+	case s.Name == keywordsSetting:
+		return attention.KeywordsValue(c.keywords())
 	case s.Name == comms.FactQuiet && c.st.Personal.Value(comms.FactQuiet) != "":
 		return c.DoNotDisturb().Hours.String()
 	}
@@ -99,9 +106,10 @@ func (c *core) Config() profile.Config { return c.config }
 // applyConfig switches to a configuration.
 func (c *core) applyConfig(config profile.Config) {
 	c.config = config
-	if !slices.Equal(c.st.Highlight, config.Highlight) {
+	keywords := c.keywords()
+	if !slices.Equal(c.st.Highlight, keywords) {
 		*c.st = c.st.Recheck()
 	}
-	c.st.Highlight, c.st.NewFirst = config.Highlight, config.Order == "new"
+	c.st.Highlight, c.st.NewFirst = keywords, config.Order == "new"
 	c.emit(ConfigChanged{})
 }

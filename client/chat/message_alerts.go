@@ -7,6 +7,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 )
 
 // alertBytes limits the text of an Alert.
@@ -58,8 +59,8 @@ func (c *Controller) emitAlertNow(room string, rec comms.Record, ring, show bool
 	c.emit(Alert{Ring: ring, Show: show, Title: title, Room: room, Seq: rec.Seq, message: rec})
 }
 
-// shouldAlert decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct
-// messages do both, unless the user is watching the room; if the front end does not report focus, they still ring. Other
+// shouldAlert decides whether a message rings the bell and whether it shows a desktop notification. Those for which
+// attention.Notifies do both, unless the user is watching the room; if the front end does not report focus, they still ring. Other
 // messages show a notification while the front end is unfocused, if the room's level is NotifyAll. Edits, deletions,
 // muted rooms and do not disturb never alert.
 func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, show bool) {
@@ -67,7 +68,7 @@ func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, sh
 	if r == nil || !before.Reader().Heeds(m.Record) || r.Level == state.NotifyNone {
 		return false, false
 	}
-	mention := before.Addresses(r, m.Record)
+	mention := before.Notifies(r, m.Record)
 	if c.IsSilenced() || r.ListsMember(state.Line{Record: m.Record}) || r.AlreadyNotified(m.Record, mention) {
 		return false, false
 	}
@@ -99,7 +100,7 @@ func (c *Controller) emitItemAlerts(found comms.RoomUnread) {
 		needsShard := item.Reason == comms.ReasonThread || l.Fields.InThread() || l.Fields.ChangesMessages()
 		isFresh := isLoaded && item.Seq > c.checks.alerted[r.Name] && c.st.Age(l.Record) < alertMaxAge
 		_, isUnread := c.st.Item(r.Name, item.Message)
-		if !needsShard || !isFresh || !isUnread || r.Level == state.NotifyNone || c.IsSilenced() {
+		if !needsShard || !isFresh || !isUnread || !attention.Notifies(item.Reason, r.Level) || c.IsSilenced() {
 			continue
 		}
 		c.checks.alerted[r.Name] = item.Seq

@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/state/pending"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
 	"positivity-exchange/comms/roles"
@@ -213,8 +215,13 @@ func (c *core) reportUnreached(e client.Event) {
 		c.Say("@channel was sent as text, and notifies nobody")
 	}
 	_, text, _ := m.Answer()
-	absent := slices.DeleteFunc(textformat.AtNames(text), func(name string) bool {
-		return name == c.st.User || r.Users.Has(name) || textformat.MeansRoom(name)
+	if notice := cmp.Or(m.Fields.Unnotified(), atname.LimitNotice(text)); notice != "" {
+		c.Say("%s", textio.OneLine(notice))
+		return
+	}
+	teams := m.Fields.Teams().All()
+	absent := slices.DeleteFunc(textformat.AtUsers(text, c.st.KnowsUser), func(name string) bool {
+		return name == c.st.User || r.Users.Has(name) || textformat.MeansRoom(name) || slices.Contains(teams, name)
 	})
 	written := command.WrittenNames(text)
 	if len(absent)+len(written) == 0 {

@@ -27,7 +27,7 @@ func (h *historyLoader) dropExpired() {
 		}
 		hasOld := slices.ContainsFunc(r.Lines, func(l *state.Line) bool { return h.st.Age(l.Record) > r.Keeps })
 		mayBeCached := !r.HasLoaded && !h.opts.Remote
-		if !hasOld && !mayBeCached && r.Badge() == "" {
+		if !hasOld && !mayBeCached && r.Badge() == "" && len(r.Unseen()) == 0 {
 			continue
 		}
 		s := h.session

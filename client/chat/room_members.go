@@ -7,7 +7,6 @@ import (
 
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
-	"positivity-exchange/comms"
 )
 
 // A list of a public room's members can make a router scan all rooms. This file therefore requests one only for what
@@ -60,18 +59,14 @@ func (c *Controller) FindTeams(draft string) (isPending bool) {
 		c.FindMembers(state.MembersQuery{Room: room}, isAwaited)
 		return c.st.MembersOf(room)
 	}
-	names := command.TeamNames(*c.st, draft)
-	if names != nil && (isNew || !c.HasRoomList()) {
-		c.RefreshRooms()
-	}
-	isPending = names != nil && (!c.HasRoomList() || c.isListingRooms)
-	r := c.st.Current()
-	lacksReaders := comms.IsPrivate(r.Name) && r.In() && r.Bots.Loaded < r.Bots.Changes
-	for _, name := range names {
-		for _, team := range command.MatchTeams(*c.st, name) {
-			isPending = !find(team.Room, true).IsLoaded || lacksReaders || isPending
-			isPending = c.FindPeople("@"+name).Pending || isPending // An account may have the name.
+	if command.MayNameUnknownTeam(*c.st, draft) {
+		if isNew || !c.HasRoomList() {
+			c.RefreshRooms()
 		}
+		isPending = !c.HasRoomList() || c.isListingRooms
+	}
+	for _, team := range command.MentionedTeams(*c.st, draft) {
+		isPending = !find(team, true).IsLoaded || isPending
 	}
 	find(c.st.Active, false)
 	return isPending

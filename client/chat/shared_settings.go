@@ -96,6 +96,8 @@ func (c *Controller) applyPreference(fact comms.Fact) {
 		*c.st = c.st.WithOrder(fact.Value)
 	case c.opts.Remote:
 		c.applyConfig(c.config.WithValue(name, fact.Value))
+	case name == keywordsSetting:
+		c.applyConfig(c.config)
 	}
 }
 
@@ -104,6 +106,7 @@ func (c *Controller) syncPreferences() {
 	for _, fact := range c.st.Personal.Facts() {
 		c.applyPreference(fact)
 	}
+	c.shareKeywords()
 	if c.st.Personal.Value(state.FactRoomOrder) == "" && c.st.IsRearranged() {
 		c.queueSetting(state.FactRoomOrder, c.st.Order())
 	}

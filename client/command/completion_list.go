@@ -63,11 +63,8 @@ func DescribeCompletion(s state.State, word, completion string) string {
 	if strings.HasPrefix(word, ":") {
 		return ":" + markup.EmojiName(strings.TrimSpace(completion)) + ":"
 	}
-	name, _ := cutMention(word)
-	for _, team := range MatchTeams(s, name) {
-		if team.Users != nil && strings.TrimSpace(completion) == team.mentions() {
-			return "members of " + s.Label(team.Room)
-		}
+	if name, hasSign := cutMention(strings.TrimSpace(completion)); hasSign && s.IsTeam(name) && !s.KnowsUser(name) {
+		return "members of " + s.Label(name)
 	}
 	if rooms := s.MatchRooms(completion); strings.HasPrefix(completion, "#") && len(rooms) == 1 {
 		if title := s.RoomTitle(rooms[0].Name); title != strings.TrimSpace(completion[1:]) {

@@ -82,6 +82,7 @@ func handlers() map[string]handler {
 		"describe":       {run: rejectInDirectMessages(runModeration("describe", ""))},
 		"publish":        {run: rejectInDirectMessages(runModeration("publish", ""))},
 		"reactions":      {run: rejectInDirectMessages(runModeration("reactions", ""))},
+		"team":           {run: rejectInDirectMessages(runModeration("team", ""))},
 		"pinning":        {run: rejectInDirectMessages(runModeration("pinning", ""))},
 		"title":          {run: rejectInDirectMessages(runModeration("title", ""))},
 		"archive":        {run: rejectInDirectMessages(runModeration("archive", ""))},
@@ -241,9 +242,9 @@ func runClaim(s Program, name string) bool {
 // runNotify implements /notify, which sets the active room's notification level.
 func runNotify(s Program, level string) bool {
 	switch level {
-	case state.NotifyAll, state.NotifyMentions, state.NotifyNone:
+	case state.NotifyAlways, state.NotifyAll, state.NotifyMentions, state.NotifyNone:
 	default:
-		s.Say("usage: /notify all, mentions or none; the level here is %s", cmp.Or(s.State().Current().Level, state.NotifyAll))
+		s.Say("usage: /notify always, all, mentions or none; the level here is %s", cmp.Or(s.State().Current().Level, state.NotifyAll))
 		return false
 	}
 	open := s.State().Active

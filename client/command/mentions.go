@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -18,6 +19,8 @@ var (
 	// atName matches an @ with the words that may be a display name, and leadingName the words before a colon or comma.
 	atName      = regexp.MustCompile(`(?:^|[\s(]|[^\x00-\x7f\p{Latin}])([@＠]\pL[\pL\pM\pN'’-]*(?: \pL[\pL\pM\pN'’-]*){0,3})`)
 	leadingName = regexp.MustCompile(`^(\pL[\pL\pM\pN'’. -]{0,63})[:,：，](?:\s|$|\pL)`)
+	// atWord matches a mention whose name may be in any script.
+	atWord = regexp.MustCompile(`(?:^|[^\p{Latin}\d/\\&#@_=])([@＠][\pL\pM\pN](?:[\pL\pM\pN_-]*[\pL\pM\pN])?)`)
 )
 
 // maxDescribedUsers is how many notified users a description names.
@@ -44,20 +47,25 @@ func (r Resolver) describeMentions(typed string) (intent pending.Intent) {
 	}
 	notified, outsiders, unreachable := mentionedUsers(st, typed)
 	missed, written := MissedUsers(st, typed)
-	team, withTeam := describeTeam(st, typed)
-	if notified == nil && outsiders == nil && unreachable == nil && missed == nil && team == "" {
+	teams := MentionedTeams(st, typed)
+	if notified == nil && outsiders == nil && unreachable == nil && missed == nil && teams == nil {
 		return intent
 	}
-	switch {
-	case notified == nil:
-		intent.Does = "Notifies nobody"
-	case len(notified) > atname.Max:
-		intent.Does = fmt.Sprintf("Names %d users, but px notifies only the first %d", len(notified), atname.Max)
-		notified = notified[:atname.Max]
-	case len(notified) > maxDescribedUsers:
-		intent.Does = fmt.Sprintf("Notifies %d users", len(notified))
-	default:
-		intent.Does, intent.Named = "Notifies "+r.fullNames(notified), notified
+	var whom []string
+	if len(notified) > maxDescribedUsers {
+		whom = append(whom, fmt.Sprintf("%d users", len(notified)))
+	} else if notified != nil {
+		whom, intent.Named = append(whom, r.fullNames(notified)), notified
+	}
+	withSign := textformat.AtUsers(typed, st.KnowsUser)
+	mayBeAdded := slices.DeleteFunc(slices.Clone(notified), func(user string) bool { return !slices.Contains(withSign, user) })
+	for _, team := range teams {
+		text, users := describeTeam(st, team)
+		whom, mayBeAdded = append(whom, text), append(mayBeAdded, users...)
+	}
+	intent.Does = "Notifies " + cmp.Or(strings.Join(whom, " and "), "nobody")
+	if notice := atname.LimitNotice(typed); notice != "" {
+		intent.Does += ", but " + notice
 	}
 	if outsiders != nil {
 		intent.Does += ". Not a member: " + r.fullNames(outsiders)
@@ -65,10 +73,8 @@ func (r Resolver) describeMentions(typed string) (intent pending.Intent) {
 	if unreachable != nil {
 		intent.Does += ". Cannot read messages: " + r.fullNames(unreachable)
 	}
-	intent.Does += r.describeAdditions(typed, notified)
+	intent.Does += r.describeAdditions(mayBeAdded)
 	switch {
-	case team != "" && (missed == nil || withTeam != ""):
-		intent.Does, intent.Fix = intent.Does+". "+team, withTeam
 	case len(missed) == 1:
 		intent.Does += ". Tab inserts @" + missed[0]
 		intent.Fix = strings.Replace(typed, written, "@"+missed[0], 1)
@@ -100,7 +106,7 @@ func completesLastWord(typed, fix string) bool {
 // mentionedUsers returns the known users whom a message mentions, by whether they can read the active room.
 func mentionedUsers(st state.State, text string) (notified, outsiders, unreachable []string) {
 	readers := st.Current().Readers
-	for _, user := range append([]string{attention.Addressee(text)}, textformat.AtNames(text)...) {
+	for _, user := range append([]string{attention.Addressee(text)}, textformat.AtUsers(text, st.KnowsUser)...) {
 		isUser := user != "" && user != st.User && (st.KnowsUser(user) || st.IsListedMember(user))
 		isOutside := isUser && st.Profiles.Get(user).External
 		if comms.IsPrivate(st.Active) {
@@ -119,20 +125,29 @@ func mentionedUsers(st state.State, text string) (notified, outsiders, unreachab
 	return notified, outsiders, unreachable
 }
 
-// describeAdditions returns the sentence that tells which of the notified users a message adds to a public room, or "".
-func (r Resolver) describeAdditions(text string, notified []string) string {
+// describeAdditions returns the sentence that tells which of the mentioned users a message adds to a public room, or "".
+func (r Resolver) describeAdditions(mentioned []string) string {
 	st := r.State
-	members, withSign := st.MembersOf(st.Active), textformat.AtNames(text)
-	added := slices.DeleteFunc(slices.Clone(notified), func(user string) bool {
-		return members.Users.Has(user) || st.Current().Users.Has(user) || !slices.Contains(withSign, user)
-	})
-	switch {
-	case !members.IsLoaded || members.Err != nil || len(added) == 0:
-		return ""
-	case members.IsPartial:
-		return ". Adds those who are not in the room yet"
+	members, place := st.MembersOf(st.Active), "room"
+	if st.IsTeam(st.Active) {
+		place = "team @" + st.Active
 	}
-	return ". Adds to the room: " + r.fullNames(added)
+	var added []string
+	for _, user := range mentioned {
+		if !members.Users.Has(user) && !st.Current().Users.Has(user) && !slices.Contains(added, user) {
+			added = append(added, user)
+		}
+	}
+	isKnown := members.IsLoaded && members.Err == nil
+	switch {
+	case len(added) == 0, !isKnown && !st.IsTeam(st.Active):
+		return ""
+	case members.IsPartial, !isKnown:
+		return ". Adds those who are not in the " + place + " yet"
+	case len(added) > maxDescribedUsers:
+		return fmt.Sprintf(". Adds %d users to the %s", len(added), place)
+	}
+	return ". Adds to the " + place + ": " + r.fullNames(added)
 }
 
 func (r Resolver) fullNames(users []string) string {
@@ -163,7 +178,8 @@ func MissedUsers(st state.State, text string) (users []string, written string) {
 	for _, candidate := range WrittenNames(text) {
 		name, hasSign := cutMention(candidate)
 		matches := st.UsersByDisplayName(name, hasSign)
-		if len(matches) == 0 || slices.ContainsFunc(matches, isNotified) {
+		isTeam := hasSign && st.IsTeam(strings.ToLower(state.FirstWord(name)))
+		if len(matches) == 0 || isTeam || slices.ContainsFunc(matches, isNotified) {
 			continue
 		}
 		offered := st.UsersToMention()

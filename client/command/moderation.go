@@ -44,6 +44,7 @@ var choiceActions = map[string]choiceAction{
 		comms.FactPinners, map[string]string{"posters": "posters", "owners": ""},
 		"requires one of these values: owners, posters",
 	},
+	"team": {comms.FactTeam, map[string]string{"on": "yes", "off": ""}, "requires one of these values: on, off"},
 	"publish": {
 		comms.FactPage, map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "off": comms.PageNone, "no": comms.PageNone},
 		"accepts no argument (publish the room), search (publish it and allow search engines) or off (unpublish it)",

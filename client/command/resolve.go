@@ -104,6 +104,11 @@ func (r Resolver) resolve(typed string, sight pending.Sight) pending.Intent {
 	if needsHistory || (r.LacksThread && line.Row().Runs == syntax.InRoom) {
 		return pending.Intent{Lookup: pending.AwaitHistory.Of("")}
 	}
+	return r.resolveText(line, typed, sight)
+}
+
+// resolveLine resolves a line whose mentions are usernames.
+func (r Resolver) resolveLine(line syntax.Parsed, typed string, sight pending.Sight) pending.Intent {
 	if line.Command == "" {
 		return r.describeMentions(typed)
 	}

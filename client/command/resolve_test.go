@@ -134,10 +134,11 @@ func TestResolve(t *testing.T) {
 		"/ban guest7":           "/ban @guest7 | Ban guest7 from #go",
 
 		"@alex can you look?":  "@alex can you look? | Notifies Alex Meyer (alex)",
-		"@Alex Wong, look":     "@Alex Wong, look | Notifies Alex Meyer (alex). Tab inserts @awong",
+		"@Alex Wong, look":     "asks: @awong, look | @Alex Wong, look",
 		"Priya: can you look?": "Priya: can you look? | Notifies nobody. Tab inserts @ps42",
-		"ask @José García!":    "ask @José García! | Notifies nobody. Tab inserts @jg",
-		"@Sam Lee look":        "@Sam Lee look | Notifies nobody. For Sam Lee, write @s1 or @s2",
+		"ask @José García!":    "ask @jg! | Notifies José García (jg)",
+		"@Sam Lee look":        "asks: @s1 look | @s2 look | @Sam Lee look",
+		"@Sam look":            "@Sam look | Notifies nobody. For Sam, write @s1 or @s2",
 		"`@Priya` is code":     "`@Priya` is code | ",
 	} {
 		if got := outcome(resolved(t, office(t), typed, sight)); got != want {

@@ -117,7 +117,7 @@ func (r Resolver) resolveName(text string, isListed bool, lineWith func(state.Us
 	if strings.HasPrefix(first, "@") || first == "" {
 		return asUsername, pending.Intent{}
 	}
-	st, lookup := query.WithFoundUsers(r.State, name)
+	st, lookup := query.WithFoundUsers(r.State, pending.LookUpUsers, name)
 	isKnownUsername := name == first && st.KnowsUser(asUsername.User) // No display name can be an account's username.
 	if lookup != "" && !r.IsOffline && !isKnownUsername {
 		return state.UserMatch{}, pending.Intent{Lookup: pending.LookUpUsers.Of(lookup)}
@@ -184,6 +184,8 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, lookup pendi
 		rooms, err = findRooms(ctx, s, name)
 	case pending.LookUpMessage:
 		page, err = s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
+	case pending.LookUpMention:
+		found, rooms = findMentioned(ctx, s, st, name)
 	default:
 		found, err = query.FindUsers(ctx, s, st, name)
 	}
@@ -195,7 +197,7 @@ func LookUp(ctx context.Context, s *client.Session, st state.State, lookup pendi
 		if len(page.Records) == 1 && page.Records[0].Seq == seq && now.Room(room) != nil {
 			now = now.WithOriginal(room, now.UpToDate(st, room, page.Records)[0])
 		}
-		if rooms != nil {
+		if len(rooms) > 0 {
 			now = now.WithRooms(rooms)
 		}
 		lookups := map[pending.Lookup]state.LookupResult{lookup: found}

@@ -91,9 +91,14 @@ func completeMention(s state.State, word, before string) []string {
 	if name == s.User && len(list) > 0 { // It is not offered otherwise, but must not be replaced by a longer name.
 		list = slices.Insert(list, 0, sign+name+" ")
 	}
-	for _, team := range MatchTeams(s, name) {
-		if team.Users != nil && !isUserArgument(before) {
-			list = append(list, sign+team.mentions()[1:]+" ")
+	for _, team := range matchTeams(s, name) {
+		completion := sign + team + " "
+		switch {
+		case isUserArgument(before), s.Current().IsDirect(), slices.Contains(list, completion):
+		case team == name: // A complete name must not be replaced by a user's longer one.
+			list = slices.Insert(list, 0, completion)
+		default:
+			list = append(list, completion)
 		}
 	}
 	return list
@@ -176,7 +181,7 @@ func completeHashRoom(s state.State, word string) []string {
 
 // completeNotifyLevel completes the argument of /notify.
 func completeNotifyLevel(_ state.State, word string) []string {
-	levels := []string{state.NotifyAll, state.NotifyMentions, state.NotifyNone}
+	levels := []string{state.NotifyAll, state.NotifyAlways, state.NotifyMentions, state.NotifyNone}
 	return slices.DeleteFunc(levels, func(level string) bool { return !strings.HasPrefix(level, word) })
 }
 

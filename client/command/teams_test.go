@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -14,14 +15,17 @@ import (
 	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/atname"
+	"positivity-exchange/resources/contain"
 )
 
-// withTeams returns the office with the members of its room, of #design, and of #all, which is too large for a team.
+// withTeams returns the office with the members of its room, of the teams #design, #all and #bob, and of #desk.
 func withTeams(t *testing.T) state.State {
-	s := office(t).WithRooms([]comms.Room{{Name: "design", Title: "Gestaltung"}, {Name: "all"}, {Name: "bob"}})
+	s := office(t).WithRooms([]comms.Room{
+		{Name: "design", Title: "Gestaltung", Team: true}, {Name: "all", Team: true}, {Name: "bob", Team: true}, {Name: "desk"},
+	})
 	var crowd []string
 	for i := range atname.Max + 2 {
-		crowd = append(crowd, fmt.Sprintf("u%02d", i))
+		crowd = append(crowd, fmt.Sprintf("u%03d", i))
 	}
 	for room, users := range map[string][]string{"go": {"ada", "bob"}, "design": {"ada", "bob", "zoe"}, "all": crowd, "bob": {"zoe"}} {
 		list := state.Members{Users: users, Size: len(users), IsLoaded: true}
@@ -30,25 +34,19 @@ func withTeams(t *testing.T) state.State {
 	return s
 }
 
-func TestTeamsCompleteToMentions(t *testing.T) {
+func TestTeamsComplete(t *testing.T) {
 	public, onPublicServer := withTeams(t), withTeams(t)
 	onPublicServer.Server.Private = false
-	private := public.Apply(client.Joined{Room: board}).Open(board).Update(board, func(r *state.Room) { r.Readers = state.Names{"ada", "zoe"} })
-	withNewcomer := public.Apply(client.Joined{Room: "design"}).Apply(client.People{Room: "design", Users: []string{"cy"}, Count: 1})
 	for name, c := range map[string]struct {
 		st   state.State
 		text string
 		want []string
 	}{
-		"by name":            {public, "hi @design", []string{"@bob @zoe "}},
-		"by part of a name":  {public, "@des", []string{"@bob @zoe "}},
-		"by part of a title": {public, "@gest", []string{"@bob @zoe "}},
-		"too short a part":   {public, "@ge", nil},
-		"by title":           {public, "＠gestaltung", []string{"@bob @zoe "}},
-		"with a newcomer":    {withNewcomer, "@design", []string{"@bob @cy @zoe "}},
-		"a username wins":    {public, "@bob", []string{"@bob "}},
-		"too many members":   {public, "@all", nil},
-		"in a private room":  {private, "@design", []string{"@zoe "}},
+		"by name":            {public, "hi @design", []string{"@design "}},
+		"by part of a name":  {public, "@des", []string{"@design "}},
+		"by part of a title": {public, "＠gest", []string{"@design "}},
+		"also a username":    {public, "@bob", []string{"@bob "}},
+		"no team":            {public, "@desk", nil},
 		"as an argument":     {public, "/dm @design", nil},
 		"on a public server": {onPublicServer, "@design", nil},
 	} {
@@ -58,23 +56,101 @@ func TestTeamsCompleteToMentions(t *testing.T) {
 	}
 }
 
-func TestInputTellsWhomAMessageAddsAndMisses(t *testing.T) {
-	s := withTeams(t)
-	for text, want := range map[string]pending.Intent{
-		"@design: look":  {Does: "Notifies nobody. Tab inserts @bob @zoe", Fix: "@bob @zoe: look"},
-		"ask @design":    {Does: "Notifies nobody. Tab inserts @bob @zoe", Fix: "ask @bob @zoe "},
-		"@bob @zoe look": {Does: "Notifies bob, zoe. Adds to the room: zoe"},
-		"@all look":      {Does: "Notifies nobody. #all has more than 20 members, so mention them by name"},
-		"`@design` look": {},
+func TestInputTellsWhomAMessageNotifiesAndAdds(t *testing.T) {
+	public := withTeams(t)
+	private := public.Apply(client.Joined{Room: board}).Open(board).Update(board, func(r *state.Room) { r.Readers = state.Names{"ada", "zoe"} })
+	inTeam := public.Apply(client.Joined{Room: "design", Team: true}).Open("design")
+	withNewcomer := inTeam.Apply(client.People{Room: "design", Users: []string{"cy"}, Count: 1}).Open("go")
+	for _, c := range []struct {
+		st         state.State
+		text, want string
+	}{
+		{public, "@design: look", "Notifies 2 members of #design. Adds to the room: zoe"},
+		{withNewcomer, "@design", "Notifies 3 members of #design. Adds to the room: cy, zoe"},
+		{private, "@design", "Notifies 1 member of #design"},
+		{public, "@bob-", "Notifies bob and 1 member of #bob. Adds to the room: zoe"},
+		{public, "@all look", "Notifies 102 members of #all, with the limits of @channel. Adds 102 users to the room"},
+		{inTeam, "@ps42 look", "Notifies Priya Sharma (ps42). Adds to the team @design: Priya Sharma (ps42)"},
+		{public, "`@design` look", ""},
+		{public, "> @design look", ""},
+		{public, "@desk", ""},
 	} {
-		if got := resolved(t, s, text, pending.Sight{}); got.Does != want.Does || got.Fix != want.Fix {
-			t.Errorf("%q: got %q and the fix %q, want %q and %q", text, got.Does, got.Fix, want.Does, want.Fix)
+		if got := resolved(t, c.st, c.text, pending.Sight{}).Does; got != c.want {
+			t.Errorf("%q: got %q, want %q", c.text, got, c.want)
 		}
 	}
-	crowd := "@" + strings.Join(s.MembersOf("all").Users, " @")
-	if got := resolved(t, s, crowd, pending.Sight{}).Does; !strings.HasPrefix(got, "Names 22 users, but px notifies only the first 20") {
-		t.Errorf("22 mentions: got %q", got)
+	crowd := "@" + strings.Join(public.MembersOf("all").Users, " @")
+	if got := resolved(t, public, crowd, pending.Sight{}).Does; !strings.Contains(got, "of 102 names, those after the first 100") {
+		t.Errorf("102 mentions: got %q", got)
 	}
+}
+
+// withNamesakes returns a room of the office with display names that resemble other names.
+func withNamesakes(tb testing.TB) state.State {
+	accounts := namedAccounts{
+		"priya": "Priya Patel", "psharma": "Priya Sharma", "s1": "Sam Lee", "s2": "Sam Lee", "jg": "José García", "bob": "bob please",
+		"ob": "Pat O'Brien", "jr": "J. R. Smith", "tanaka": "田中 太郎", "eve": "Design", "mal": "design please", "iv": "Иван",
+	}
+	users := slices.Sorted(maps.Keys(accounts))
+	s := office(tb).Apply(client.People{Room: "go", Users: users, Count: len(users)}).WithRooms([]comms.Room{{Name: "design", Team: true}})
+	s.Profiles = &people.Cache{}
+	if _, err := s.Profiles.Fetch(tb.Context(), accounts, users...); err != nil {
+		tb.Fatal(err)
+	}
+	return s
+}
+
+func TestEnterReplacesDisplayNamesOrAsks(t *testing.T) {
+	r := Resolver{State: withNamesakes(t), Zone: time.UTC, IsOffline: true}
+	for typed, want := range map[string]string{ // A question is written as its options.
+		"ask @José García about it":        "ask @jg about it",
+		"@jose garcia, (@Pat O'Brien)!":    "@jg, (@ob)!",
+		"*@José García's* plan":            "*@jg's* plan",
+		"@José García- and @J. R. Smith.":  "@jg- and @jr.",
+		"＠田中太郎さん":                          "@tanakaさん",
+		"@Иван @Иванов":                    "@iv @Иванов",
+		"@Priya Patel knows":               "@priya knows",
+		"/reply #6 @José García knows":     "/reply #6 @jg knows",
+		"/topic ask @José García":          "/topic ask @José García",
+		"`@José García` x@José García":     "`@José García` x@José García",
+		"@José García-López @José\nGarcía": "@José García-López @José\nGarcía",
+		"@bob please look":                 "@bob please look",
+		"@Design, look":                    "@Design, look",
+		"@Priya Sharma: hi @José García":   "@psharma: hi @jg | @Priya Sharma: hi @jg",
+		"@José García @Sam Lee?":           "@jg @s1? | @jg @s2? | @jg @Sam Lee?",
+		"@design please look":              "@mal look | @eve please look | @design please look",
+	} {
+		intent := r.Resolve(typed, pending.Sight{})
+		got := intent.Line
+		if intent.Options != nil {
+			var lines []string
+			for _, option := range intent.Options[:len(intent.Options)-1] {
+				lines = append(lines, option.Line)
+			}
+			got = strings.Join(lines, " | ")
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", typed, got, want)
+		}
+	}
+}
+
+func FuzzAnswersAboutNamesEnd(f *testing.F) {
+	f.Add("@Sam Lee @Priya Sharma ＠田中 太郎@José García")
+	f.Add("/reply @Sam Lee's `@Sam Lee`")
+	r := Resolver{State: withNamesakes(f), Zone: time.UTC, IsOffline: true}
+	f.Fuzz(func(t *testing.T, typed string) {
+		intent := r.Resolve(typed, pending.Sight{})
+		for asked := 0; strings.HasPrefix(intent.Does, "Whom do you mean"); asked++ {
+			if asked > len(typed) {
+				t.Fatalf("%q: the questions do not end", typed)
+			}
+			intent = r.Continue(intent, intent.Options[0])
+		}
+		if intent.Does == contain.ErrPanic.Error() {
+			t.Errorf("%q: %s", typed, intent.Does)
+		}
+	})
 }
 
 // fixedDirectory gives the same response to every lookup.

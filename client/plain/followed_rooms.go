@@ -11,7 +11,7 @@ import (
 )
 
 // The controller joins all of the account's rooms, which would bury the conversation. This file tracks the rooms whose
-// records are printed: the private ones, and the public ones that the user has opened.
+// records are printed: the private ones, and the public ones that the user has opened or set to state.NotifyAlways.
 
 // followedRoom is a room whose records are printed as they arrive.
 type followedRoom struct {
@@ -37,7 +37,7 @@ func (p *lineClient) updateFollowedRooms() {
 	}
 	for _, r := range p.st.Rooms {
 		isOpen := r.Name == p.st.Active && p.st.Pending.Destination().Phase() != pending.PhaseFailed
-		if (r.Joined || r.Joining) && (isOpen || comms.IsPrivate(r.Name)) {
+		if (r.Joined || r.Joining) && (isOpen || comms.IsPrivate(r.Name) || r.Level == state.NotifyAlways) {
 			p.follow(r.Name)
 			p.st = p.st.PrintsNewRecords(r.Name)
 		}

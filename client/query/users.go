@@ -22,7 +22,7 @@ func LookUpUsers(ctx context.Context, directory people.Directory, st state.State
 	}
 	st.Lookups = map[pending.Lookup]state.LookupResult{}
 	for {
-		withUsers, query := WithFoundUsers(st, text)
+		withUsers, query := WithFoundUsers(st, pending.LookUpUsers, text)
 		if query == "" {
 			return withUsers, nil
 		}
@@ -35,13 +35,13 @@ func LookUpUsers(ctx context.Context, directory people.Directory, st state.State
 }
 
 // WithFoundUsers adds the users whom the lookups for the start of text have found, or returns the lookup that is missing.
-func WithFoundUsers(st state.State, text string) (_ state.State, missing string) {
+func WithFoundUsers(st state.State, kind pending.LookupKind, text string) (_ state.State, missing string) {
 	query := state.FirstWord(text)
-	found, isDone := st.Lookups[pending.LookUpUsers.Of(query)]
+	found, isDone := st.Lookups[kind.Of(query)]
 	st.Found = st.Found.With(found.Users...)
 	if words := strings.Fields(text); found.More && len(words) > 1 { // The first name is too common.
 		query += " " + state.FirstWord(words[1])
-		found, isDone = st.Lookups[pending.LookUpUsers.Of(query)]
+		found, isDone = st.Lookups[kind.Of(query)]
 		st.Found = st.Found.With(found.Users...)
 	}
 	if isDone {

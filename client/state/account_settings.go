@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 	"positivity-exchange/comms/later"
 	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/schedule"
@@ -20,6 +21,7 @@ type Personal struct {
 	early []comms.Fact          // changes that the server sent while the settings were being loaded
 
 	ignored   []string         // the ignore list among facts, sorted
+	rooms     []string         // see attention.Reader.Rooms
 	later     []later.Entry    // the entries among facts, by their due time
 	scheduled []schedule.Entry // see Scheduled
 	// The parts of comms.FactIdle.
@@ -65,6 +67,15 @@ func (p Personal) findIgnored() (users []string) {
 	}
 	slices.Sort(users)
 	return users
+}
+
+// findRooms returns the value for p.rooms.
+func (p Personal) findRooms() []string {
+	values := make(map[string]string, len(p.facts))
+	for key, fact := range p.facts {
+		values[key] = fact.Value
+	}
+	return attention.NewReader("", values, false).Rooms
 }
 
 // TimeZone returns the name of the account's time zone, or "" if none is set.
@@ -152,6 +163,7 @@ func (s State) WithPersonal(facts []comms.Fact) State {
 		s.Personal.facts[fact.Key] = fact
 	}
 	s.Personal.parseIdle()
+	s.Personal.rooms = s.Personal.findRooms()
 	s.Personal.later = s.Personal.findLater()
 	s.Personal.scheduled = s.Personal.findScheduled()
 	for _, fact := range early {
@@ -206,6 +218,13 @@ func (s State) WithFact(fact comms.Fact) State {
 	}
 	if strings.HasPrefix(fact.Key, schedule.Prefix) {
 		s.Personal.scheduled = s.Personal.findScheduled()
+	}
+	if room, is := strings.CutPrefix(fact.Key, comms.FactJoined); is {
+		wasListed := slices.Contains(s.Personal.rooms, room)
+		s.Personal.rooms = s.Personal.findRooms()
+		if s.IsTeam(room) && wasListed != slices.Contains(s.Personal.rooms, room) {
+			return s.Recheck()
+		}
 	}
 	if room, is := strings.CutPrefix(fact.Key, comms.FactNotify); is {
 		return s.withStoredLevel(room)

@@ -17,11 +17,19 @@ const maxForYou = 10
 
 // Reader returns the user as the attention rule needs it.
 func (s State) Reader() attention.Reader {
-	return attention.Reader{User: s.User, Words: s.Highlight, Ignored: s.Personal.Ignored(), IsPrivateServer: s.Server.Private}
+	return attention.Reader{
+		User: s.User, Words: s.Highlight, Rooms: s.Personal.rooms, Ignored: s.Personal.Ignored(), IsPrivateServer: s.Server.Private,
+	}
 }
 
 // Addresses reports whether a record that has just arrived in r addresses the user, apart from through its thread.
 func (s State) Addresses(r *Room, rec comms.Record) bool { return s.liveReason(r, rec) != "" }
+
+// Notifies is like Addresses, but applies the room's notification level.
+func (s State) Notifies(r *Room, rec comms.Record) bool {
+	reason := cmp.Or(s.liveReason(r, rec), s.Reader().ReasonAt(r.Level, rec, r.IsDirect()))
+	return attention.Notifies(reason, r.Level)
+}
 
 // liveReason is attention.Reader.Reason for a record that has just arrived.
 func (s State) liveReason(r *Room, rec comms.Record) string {
@@ -79,9 +87,7 @@ func ItemRecord(item comms.UnreadItem) comms.Record {
 // Activity yields the room's unread items, oldest first, and each message once. A muted room omits those that address
 // all of its members.
 func (r *Room) Activity(yield func(comms.UnreadItem) bool) {
-	isMuted := func(item comms.UnreadItem) bool {
-		return r.Level == NotifyNone && (item.Reason == comms.ReasonDirect || item.Reason == comms.ReasonEveryone)
-	}
+	isMuted := func(item comms.UnreadItem) bool { return !attention.Counts(item.Reason, r.Level) }
 	for i, item := range r.Items() {
 		isListed := func(earlier comms.UnreadItem) bool { return earlier.Message == item.Message && !isMuted(earlier) }
 		isRepeated := item.Seq != item.Message && slices.ContainsFunc(r.Items()[:i], isListed)

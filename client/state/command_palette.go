@@ -44,17 +44,17 @@ func (p Palette) Choose(choices []Choice, by int) Palette {
 	return p
 }
 
-// Badge returns the indicator next to a room's name: "@" and the number of mentions, the number of unread messages, a
-// dot for unread messages in a muted room, or an arrow for skipped messages.
+// Badge returns the indicator next to a room's name: "@" and the number of mentions, the number of unread messages, or
+// an arrow for skipped messages. A muted room has only the first.
 func (r *Room) Badge() string {
 	unread, mentions := r.Unread(), r.Mentions()
 	switch {
 	case mentions > 0:
 		return "@" + Count(mentions)
+	case r.Level == NotifyNone:
+		return ""
 	case r.ForUser() > unread:
 		return Count(r.ForUser())
-	case unread > 0 && r.Level == NotifyNone:
-		return "·"
 	case unread > 0:
 		return Count(unread)
 	case len(r.Unseen()) > 0:

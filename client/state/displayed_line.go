@@ -55,7 +55,7 @@ func (s State) FoldedMention(l Line, whole, shown string) string {
 	reader := s.Reader()
 	mentions := func(text string) bool {
 		isToAll := l.Fields.Here() && comms.MentionsHere(text) || l.Fields.Everyone() && comms.MentionsEveryone(text)
-		return isToAll || reader.IsMentionedIn(text)
+		return isToAll || reader.IsInTeam(l.Fields.Teams().In(text).All()) || reader.IsMentionedIn(text)
 	}
 	if l.Mine || l.Seq == 0 || mentions(shown) || !mentions(whole) {
 		return ""
@@ -80,7 +80,7 @@ func (s State) FoldedMention(l Line, whole, shown string) string {
 const maxMentionLookups = 100
 
 // Mentioned returns those of the @names in a line of the active room that are displayed as mentions: those of accounts and
-// of guests who are present, and @here and @channel if the shard has accepted them. See textformat.AtNames.
+// of guests who are present, and teams, @here and @channel if the shard has accepted them. See textformat.AtNames.
 func (s State) Mentioned(l Line, atNames []string) []string {
 	names := slices.Clone(atNames)
 	slices.Sort(names)
@@ -91,6 +91,8 @@ func (s State) Mentioned(l Line, atNames []string) []string {
 			return !l.Fields.Here()
 		case textformat.MeansEveryone(name):
 			return !l.Fields.Everyone()
+		case slices.Contains(l.Fields.Teams().All(), name):
+			return false
 		}
 		isKnown := name == s.User || s.Owned.Has(name) || s.Current().Users.Has(name)
 		return !isKnown && !s.Profiles.Get(name).Exists

@@ -3,9 +3,12 @@ package state
 import (
 	"cmp"
 	"fmt"
+	"iter"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
@@ -77,6 +80,52 @@ func (s State) UsersByDisplayName(text string, hasRest bool) []UserMatch {
 	if hasComplete || s.KnowsUser(NormalizeUser(FirstWord(text))) {
 		return slices.DeleteFunc(matches, func(m UserMatch) bool { return m.IsPartial })
 	}
+	return matches
+}
+
+// FirstName returns the word with which the text after an @ begins, without the punctuation or honorific that follows it.
+func FirstName(text string) string {
+	for end := range nameEnds(text) {
+		return text[:end]
+	}
+	return ""
+}
+
+// continuesName matches a text that continues the name before it. A possessive, a dash and a Japanese or Korean
+// honorific do not.
+var continuesName = regexp.MustCompile(`^(?:[^\PL\p{Hiragana}様님씨]|[\pM\pN]|[-._/@][\pL\pN]|['’](?:[^\PLs]|s\pL))`)
+
+// nameEnds yields the offsets in the first line of text at which a name can end.
+func nameEnds(text string) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		previous, _ := utf8.DecodeRuneInString(text)
+		if text == "" || !(unicode.IsLetter(previous) || unicode.IsDigit(previous)) {
+			return
+		}
+		for i, r := range text[:min(len(text), 2*displayname.MaxBytes)] + "\n" {
+			isJoined := strings.ContainsRune(" -._/@'’", previous) && unicode.IsLetter(r)
+			isEnd := i > 0 && previous != ' ' && !isJoined && !continuesName.MatchString(text[i:min(len(text), i+16)])
+			if (isEnd && !yield(i)) || r == '\n' {
+				return
+			}
+			previous = r
+		}
+	}
+}
+
+// UsersNamedAt returns the known users whose complete display name begins the text after an @, longest name first.
+func (s State) UsersNamedAt(text string) (matches []UserMatch) {
+	ends := map[string]int{}
+	for end := range nameEnds(text) {
+		key := displayname.Key(text[:end])
+		ends[key] = cmp.Or(ends[key], end)
+	}
+	for _, user := range s.MatchUsers(append(s.UsersToMention(), s.User), FirstName(text)) {
+		if end := ends[displayname.Key(s.Profiles.Get(user).Name)]; end > 0 {
+			matches = append(matches, UserMatch{User: user, Rest: text[end:]})
+		}
+	}
+	slices.SortFunc(matches, func(a, b UserMatch) int { return cmp.Or(len(a.Rest)-len(b.Rest), strings.Compare(a.User, b.User)) })
 	return matches
 }
 

@@ -46,9 +46,9 @@ func TestUnreadCountsReachZero(t *testing.T) {
 	if r := s.Room("tea"); r.Unread() != 0 || r.Marker != 6 {
 		t.Errorf("after looking: %d unread, marker behind %d", r.Unread(), r.Marker)
 	}
-	// A muted room shows a dot for activity, and NextUnread skips it.
+	// A muted room has no badge for an ordinary message, and NextUnread skips it.
 	s = s.Update("go", func(r *Room) { r.Level = NotifyNone }).Apply(textMessage("go", "bob", "x", 1))
-	if s.Room("go").Badge() != "·" || s.nextUnreadRoom() != "" {
+	if s.Room("go").Badge() != "" || s.nextUnreadRoom() != "" {
 		t.Errorf("muted: %q, next %q", s.Room("go").Badge(), s.nextUnreadRoom())
 	}
 }

@@ -80,7 +80,7 @@ func TestCommandsKeepTheScrollPosition(t *testing.T) {
 		{"/msg", "/msg", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
 		{"/msg ada a secret", "", "starting this conversation requires a connection; try again after reconnecting"},
 		{"/msg #tea a long text", "/msg #tea a long text", "you are not in #tea: /join it first"},
-		{"/notify xx", "/notify xx", "usage: /notify all, mentions or none; the level here is all"},
+		{"/notify xx", "/notify xx", "usage: /notify always, all, mentions or none; the level here is all"},
 		{"/names", "", ""},
 		{"/names tea", "/names tea", "you are not in #tea"},
 		{"/goto soon", "", "/goto requires a message number or a date such as 2026-11-24 or yesterday"},

@@ -289,6 +289,7 @@ type roomItem struct {
 	Readers            string // replaces pageState.Readers until the room has loaded
 	Badge              string
 	ForUser            bool // ForUser: the badge counts mentions or direct messages
+	Muted              bool
 	Skipped            bool // the badge is an arrow, which needs a word of explanation
 	Count              int  // users who are present
 	Members            int  // see state.State.MemberCount
@@ -305,7 +306,7 @@ func (s *session) roomItem(r *state.Room) roomItem {
 	title, label := s.st.TitleAndLabel(r)
 	item := roomItem{
 		Name: r.Name, Label: label, Title: title, Icon: "hash",
-		Badge: s.badge(r), ForUser: r.ForUser() > 0, Removed: r.LastDeletion + r.First,
+		Badge: s.badge(r), ForUser: r.ForUser() > 0, Muted: r.Level == state.NotifyNone, Removed: r.LastDeletion + r.First,
 	}
 	item.Skipped = item.Badge == "↑"
 	if r.Audience.HasOutsiders() {

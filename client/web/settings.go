@@ -104,6 +104,7 @@ type roomPanel struct {
 	Starred, Archived   bool
 	Notify, Speak, Slow string
 	AllReact            bool
+	IsTeam, MayBeTeam   bool
 	Owner, CanSetTopic  bool
 	Manages, CanDelete  bool // Manages: the user can set the title and archive the room
 	Direct, CanAdd      bool
@@ -121,6 +122,7 @@ func (s *session) roomPanel() roomPanel {
 		AllReact: s.setting(comms.FactReactions) != "", Owner: s.isOwner(),
 		Direct: r.IsDirect(), CanAdd: s.canAdd(), HasGuests: !s.st.Server.Private,
 		Section: s.st.Personal.SectionName(r.Name), HasSections: s.st.Personal.Known,
+		IsTeam: s.st.IsTeam(r.Name), MayBeTeam: s.st.ListsMembers(r.Name),
 	}
 	mayChangeTopic := p.Owner || s.setting(comms.FactTopics) == ""
 	p.Topic, p.CanSetTopic = oneLine(r.Description), mayChangeTopic && r.Posting.Refusal == ""

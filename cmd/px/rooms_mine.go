@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/attention"
 )
 
 // ownRoom is a line of px rooms --mine.
@@ -77,7 +78,7 @@ func listOwnRooms(ctx context.Context, c *cli.Context, s *client.Session) ([]own
 	if err != nil {
 		return nil, err
 	}
-	st.Highlight = config.Highlight
+	st.Highlight = append(attention.Keywords(st.Personal.Value(attention.FactKeywords)), config.Highlight...)
 	results, err := query.Unread(ctx, s, st.StoredUnread(read))
 	st = st.WithStoredUnread(read, results)
 	rooms := []ownRoom{}
@@ -97,11 +98,10 @@ func listOwnRooms(ctx context.Context, c *cli.Context, s *client.Session) ([]own
 // positions with its drafts within seconds, but shares them through the account only after minutes.
 func clientSettings(c *cli.Context, s *client.Session, account state.Personal) (profile.Config, comms.Marks, error) {
 	if remoteUserFrom(c.Context) != nil {
-		const setting = "highlight"
 		var saved state.Saved
 		text := comms.ParseVisit(account.Value(comms.FactVisit)).Text
 		json.Unmarshal([]byte(text), &saved) //nolint:errcheck // Without a saved state, the account's positions apply.
-		return profile.Defaults().WithValue(setting, account.Value(comms.FactPreference+setting)), saved.Marks(), nil
+		return profile.Defaults(), saved.Marks(), nil
 	}
 	routers, err := parseRouters(c.String("router"))
 	if err != nil {

@@ -9,6 +9,7 @@ type LookupKind int
 const (
 	NoLookup      LookupKind = iota
 	LookUpUsers              // the users who match Name
+	LookUpMention            // like LookUpUsers, and the team with that name; a failure finds nothing
 	LookUpMessage            // the message whose permalink is Name
 	LookUpRoom               // whether a public room has Name
 	LookUpTitle              // the public rooms that Name may mean

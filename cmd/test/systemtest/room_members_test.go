@@ -189,6 +189,7 @@ func TestLongWebMembersDirectoryAndStatus(t *testing.T) {
 	d.must(d.sessions["alex"].SetFact(ctx, "@alex", comms.Fact{Key: profiletext.ZoneKey, Value: "Asia/Tokyo"}))
 	d.must(d.sessions["alex"].SetFact(ctx, "@alex", comms.Fact{Key: profiletext.StatusKey, Value: "0 In a workshop"}))
 	d.post("bob", "#general", "مرحبا بالجميع\nhello everyone\nشكرا")
+	d.must(bob.SetFact(ctx, "design", comms.Fact{Key: comms.FactTeam, Value: "yes"}))
 	look := func(name string) {
 		for _, width := range []int{390, 1280} {
 			p.resize(width, 760)
@@ -205,8 +206,10 @@ func TestLongWebMembersDirectoryAndStatus(t *testing.T) {
 	p.typeText("@gestal")
 	p.see("#completions", "members of #Gestaltung")
 	p.press("Tab", 0)
-	p.seeInput("@alex @pn7 ")
-	p.see("#intent", "Notifies Alex Meyer (alex), Priya Nair (pn7)")
+	p.seeInput("@design ")
+	p.typeText("@alex ")
+	p.see("#intent", "Notifies Alex Meyer (alex) and ")
+	p.see("#intent", "members of #design")
 	p.see("#intent", "alex: “In a workshop”")
 	p.await(`(r => r.left > $('#input').getBoundingClientRect().left + 300)((r => (r.selectNodeContents($('#rows [dir=rtl]')), r.getClientRects()[0]))(new Range))`)
 	look("team")

@@ -43,6 +43,11 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 		counts = "notify off  " + counts
 	} else if r.Level == state.NotifyMentions && !isNarrow {
 		counts = "mentions only  " + counts
+	} else if r.Level == state.NotifyAlways && !isNarrow {
+		counts = "notify always  " + counts
+	}
+	if f.State.IsTeam(r.Name) && !isNarrow {
+		counts = "team  " + counts
 	}
 	end := w - 1 - len(counts) // leave one space between the topic and the counts at the right
 	title, subtitle := textio.OneLine(f.State.DisplayName(r.Name)), textio.OneLine(f.State.Subtitle(r))

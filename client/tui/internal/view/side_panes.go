@@ -213,7 +213,9 @@ func (f *Frame) drawRoomRow(r *state.Room, name string, y, width int) {
 		f.Canvas.Fill(0, y, width, 1, style, " ")
 	case r.ForUser() > 0:
 		style, badgeStyle = f.Theme.Mention, f.Theme.Mention
-	case r.Unread() > 0 && r.Level != state.NotifyNone:
+	case r.Level == state.NotifyNone:
+		style, badgeStyle = f.Theme.Dim, f.Theme.Dim
+	case r.Unread() > 0:
 		style = f.Theme.Bold
 	default:
 		badgeStyle = f.Theme.Dim
