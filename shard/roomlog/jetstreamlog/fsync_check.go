@@ -27,6 +27,8 @@ type syncCheck struct {
 	opts  Options
 	err   atomic.Pointer[error] // nil before the first check
 	began atomic.Int64          // when the last repetition began, in Unix milliseconds
+
+	reconnects atomic.Uint64 // how often the connection had reconnected by then
 }
 
 func (c *syncCheck) verify(ctx context.Context) {
@@ -39,17 +41,20 @@ func (c *syncCheck) failure() error { return *c.err.Load() }
 // port may not respond, and the fault must end once the servers are fixed.
 func (l *Log) syncFaults() []comms.Fault {
 	failure := l.syncing.failure()
-	if failure == nil {
-		return nil
-	}
 	last, now := l.syncing.began.Load(), time.Now().UnixMilli()
-	if now-last >= syncRecheckInterval.Milliseconds() && l.syncing.began.CompareAndSwap(last, now) {
+	reconnects := l.nc.Stats().Reconnects
+	isDue := failure != nil || reconnects != l.syncing.reconnects.Load() // A restarted server may have other settings.
+	if isDue && now-last >= syncRecheckInterval.Milliseconds() && l.syncing.began.CompareAndSwap(last, now) {
+		l.syncing.reconnects.Store(reconnects)
 		if ctx, done, err := l.calls.begin(context.Background(), syncRecheckInterval); err == nil {
 			go func() {
 				defer done()
 				l.syncing.verify(ctx)
 			}()
 		}
+	}
+	if failure == nil {
+		return nil
 	}
 	return []comms.Fault{{What: "a power failure may lose acknowledged messages: " + failure.Error(), Remedy: syncRemedy}}
 }

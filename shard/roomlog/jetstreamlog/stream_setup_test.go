@@ -232,6 +232,11 @@ func TestExistingStreamsOpenWithAFaultUntilSyncingIsVerified(t *testing.T) {
 		h := l.Inspect(t.Context())
 		return !h.Stuck && len(h.Risks) == 0
 	})
+	server.Stop()
+	server.Config.SyncAlways = false
+	server.Start(t)
+	l.syncing.began.Store(0)
+	testwait.Until(t, "a fault after the reconnection", func() bool { return len(l.Inspect(t.Context()).Risks) == 1 })
 }
 
 // A server whose monitoring URL is not given might not sync.
