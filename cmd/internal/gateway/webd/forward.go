@@ -33,6 +33,7 @@ const (
 type forwarder struct {
 	pages    *web.Handler
 	bots     *botapi.Handler
+	ready    http.Handler
 	cluster  gateway.Cluster
 	origin   string     // logins are bound to this URL, so it must not come from a request
 	oldURLs  []*url.URL // a request may select one of these instead
@@ -56,6 +57,8 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.serve(f.aborted, w, r, f.forwardRequest)
 	case strings.HasPrefix(path, "/rooms/"), strings.HasPrefix(path, "/pages/"):
 		f.serve(f.stopping, w, r, f.forwardRequest)
+	case path == "/readyz":
+		f.ready.ServeHTTP(w, r)
 	case strings.HasPrefix(path, manualPath):
 		serveManual(w, r)
 	case path != wsconn.Path:

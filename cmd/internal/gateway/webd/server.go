@@ -183,7 +183,8 @@ func (s *Server) serveUsers(ctx context.Context, listener net.Listener, link str
 	if s.opts.Certificate != nil {
 		listener = tls.NewListener(listener, s.opts.Certificate.Config())
 	}
-	return s.serveAndDrain(ctx, listener, &forwarder{pages: pages, bots: bots, cluster: cluster, origin: link, oldURLs: s.opts.OldURLs})
+	ready := &publicReadiness{check: func(ctx context.Context) error { return s.checkReady(ctx, cluster) }}
+	return s.serveAndDrain(ctx, listener, &forwarder{pages: pages, bots: bots, ready: ready, cluster: cluster, origin: link, oldURLs: s.opts.OldURLs})
 }
 
 // serveAndDrain serves until ctx is cancelled. It then stops listening, and lets the posts in flight finish.
