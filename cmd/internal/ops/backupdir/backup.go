@@ -154,6 +154,9 @@ func (b *backup) run(ctx context.Context) (err error) {
 	if err := b.chooseHome(ctx); err != nil {
 		return err
 	}
+	if err := b.checkNoForeignFile(); err != nil {
+		return err
+	}
 	b.noteOtherExports()
 	b.transfer.CheckSpace = func(bytes int64) error { return CheckSpace(b.Dir, bytes) }
 	exportErr := b.saveRooms(ctx)

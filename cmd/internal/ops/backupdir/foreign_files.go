@@ -1,0 +1,66 @@
+package backupdir
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"positivity-exchange/cmd/internal/machine"
+)
+
+// checkNoForeignFile returns an error if the backup would replace or delete a file that no backup has written.
+func (b *backup) checkNoForeignFile() error {
+	var foreign []string
+	hasBackups := false
+	for _, export := range b.exports(weekdayExports, incompleteExport, newExport, newExport+".part") {
+		isOwn := startsLikeExport(b.path(export.Name())) || exists(b.path(export.Name()+secretSuffix))
+		if !isOwn {
+			foreign = append(foreign, export.Name())
+		}
+		hasBackups = hasBackups || isOwn
+	}
+	for _, name := range []string{"px.conf", machine.FileName, unusedFiles} {
+		if !hasBackups && (name != "px.conf" || b.Config != nil) && exists(b.path(name)) && !b.isOwnSecret() {
+			foreign = append(foreign, name)
+		}
+	}
+	if exists(b.path("secret")) && !b.isOwnSecret() {
+		foreign = append(foreign, "secret")
+	}
+	if len(foreign) > 0 {
+		return fmt.Errorf("the backup would replace %s, which px has not written: move that file, or use another directory", b.path(foreign[0]))
+	}
+	return nil
+}
+
+// startsLikeExport reports whether a file is an export, or the beginning of one.
+func startsLikeExport(path string) bool {
+	const start = `{"px_export":`
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	found, err := io.ReadAll(io.LimitReader(f, int64(len(start))))
+	return err == nil && strings.HasPrefix(start, string(found))
+}
+
+// isOwnSecret reports whether the file "secret" has the secret of the cluster, or that of an export.
+func (b *backup) isOwnSecret() bool {
+	found, err := os.ReadFile(b.path("secret"))
+	if err != nil {
+		return false
+	}
+	if current, _ := b.Secret(); strings.TrimSpace(current) == string(bytes.TrimSpace(found)) {
+		return true
+	}
+	return slices.ContainsFunc(b.exports(weekdayExports, incompleteExport), func(export fs.FileInfo) bool {
+		own, err := os.ReadFile(b.path(export.Name() + secretSuffix))
+		return errors.Is(err, fs.ErrNotExist) || bytes.Equal(own, found) // Early releases kept one secret for all exports.
+	})
+}
