@@ -216,16 +216,12 @@ func (c *conn) streamFile(command comms.GetFile, tag string) (err error) {
 	}
 	defer end()
 	key := filestore.KeyOf(command.Room, message.User, message.ID, file.SHA256)
+	defer func() { c.noteLostFile(command, key, err) }()
 	stored, err := c.router.opts.Files.Store.Open(c.ctx, key)
 	if err != nil {
 		return err
 	}
 	defer stored.Close()
-	defer func() {
-		if errors.Is(err, errFileDamaged) || errors.Is(err, errFileAltered) {
-			c.router.logger.Error("a stored file is truncated or altered; restore it with px import --files DIR", "file", key.Hash)
-		}
-	}()
 	content, err := c.verifyFile(stored, file)
 	if err != nil {
 		return err
@@ -255,6 +251,26 @@ func (c *conn) streamFile(command comms.GetFile, tag string) (err error) {
 		}
 	}
 	return nil
+}
+
+// noteLostFile makes a fault of a download that has failed because its file is missing or damaged.
+func (c *conn) noteLostFile(command comms.GetFile, key filestore.Key, err error) {
+	switch {
+	case errors.Is(err, errFileDamaged), errors.Is(err, errFileAltered):
+		c.router.logger.Error("a stored file is truncated or altered; restore it with px import --files DIR", "file", key.Hash)
+	case errors.Is(err, filestore.ErrNotFound):
+		page, _ := c.readMessage(command)                            // After a failure, the page is empty.
+		if _, _, err := fileMessage(page, command.Seq); err != nil { // The message was deleted meanwhile.
+			return
+		}
+	default:
+		return
+	}
+	if files, ok := c.router.opts.Files.Store.(*filestore.Tiered); ok {
+		if err := files.AmendLosses(c.ctx, func(p *filestore.Placement) { p.AddLost(key) }); err != nil {
+			c.router.logger.Warn("cannot record a lost file for px status", "err", err)
+		}
+	}
 }
 
 // readMessage reads the page with the message of a download. A user who has lost access to a room can still read their own

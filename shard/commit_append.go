@@ -158,7 +158,7 @@ func (p *partition) readOutcome(records []roomlog.Record, epoch uint64) (stored 
 	}
 	stored = make([]bool, len(records))
 	for i := range records {
-		found, err := s.opts.Log.Read(s.ctx, p.id, records[i].Room, records[i].Seq, 1, 1)
+		found, err := s.opts.Log.Read(roomlog.Strictly(s.ctx), p.id, records[i].Room, records[i].Seq, 1, 1)
 		if err != nil {
 			return nil, err
 		}

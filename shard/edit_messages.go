@@ -120,6 +120,8 @@ func (p *partition) readMessages(ctx context.Context, name string, fact comms.Fa
 		_, isReaction := found.Reaction()
 		switch _, isSaid := found.Text(); {
 		case isReaction && cleansUp:
+		case found.IsDamaged() && (reacts || fact.Value != ""):
+			return nil, room.NotAllowed(fmt.Sprintf("message %d is damaged in storage: it can only be deleted", seq))
 		case reacts && !found.IsMessage():
 			return nil, room.NotAllowed(fmt.Sprintf("#%d is not a user's message, so it cannot have reactions", seq))
 		case !isSaid:

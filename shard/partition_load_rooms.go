@@ -171,6 +171,9 @@ func (p *partition) readRoom(ctx context.Context, name string) error {
 		tail = nil
 		for _, r := range records {
 			tail = append(tail, &room.Message{Record: r})
+			if r.IsDamaged() { // The room must not keep a stand-in, and its tail must have no gap.
+				tail = nil
+			}
 		}
 	}
 	var clientState *roomlog.Record

@@ -254,7 +254,7 @@ func (a *actor) checkReplyTarget(c comms.SendMessage) (refusal, err error) {
 	a.session.flushAndDelegate() // The read may block, and must not delay commits.
 	found, err := p.server.opts.Log.Read(a.session.ctx, p.id, c.Room, c.Answers, 1, 1)
 	isRetained := len(found) > 0 && found[0].Seq == c.Answers
-	if isRetained && found[0].Time != c.AnswersTime {
+	if isRetained && !found[0].IsDamaged() && found[0].Time != c.AnswersTime {
 		return errReplyTargetLost, nil
 	}
 	if errors.Is(err, roomlog.ErrDamaged) { // A retry would block the sender's later messages forever.

@@ -92,8 +92,8 @@ func (a *actor) findDuplicateInLog(ctx context.Context, p *partition, rec roomlo
 			break
 		}
 		for i := range page {
-			if page[i].User == rec.User {
-				known.seqs[page[i].ID] = page[i].Seq
+			if header := page[i].Header(); header.User == rec.User {
+				known.seqs[header.ID] = page[i].Seq
 			}
 		}
 		known.upTo = page[len(page)-1].Seq
@@ -102,5 +102,10 @@ func (a *actor) findDuplicateInLog(ctx context.Context, p *partition, rec roomlo
 	if !found {
 		return nil, nil
 	}
-	return p.readRecord(ctx, rec.Room, seq)
+	first, err := p.readRecord(ctx, rec.Room, seq)
+	if first != nil && first.IsDamaged() { // The sender has the text that storage has lost.
+		first = new(*first.Remains)
+		first.Kind, first.Content = rec.Kind, rec.Content
+	}
+	return first, err
 }

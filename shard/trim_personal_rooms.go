@@ -46,7 +46,7 @@ func (s *Server) isTrimDue(ctx context.Context, partition int, info roomlog.Room
 // isTrimmable reports whether a record of a personal room is old bookkeeping. A message that a program has posted there
 // is not.
 func isTrimmable(r *roomlog.Record) bool {
-	isBookkeeping := r.Kind == roomlog.KindSet || r.IsDeleted() || r.IsProfilePicture()
+	isBookkeeping := r.Kind == roomlog.KindSet || r.IsDeleted() || r.IsProfilePicture() || r.IsStandIn()
 	return isBookkeeping && time.Since(time.UnixMilli(r.Time)) > personalHistory
 }
 

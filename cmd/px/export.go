@@ -26,7 +26,7 @@ func exportCommand() *cli.Command {
 	return &cli.Command{
 		Name: "export", Usage: "back up all rooms to a JSON Lines file", UsageText: "px export [OPTIONS] FILE\nexample: px export rooms.jsonl",
 		Description: "px export copies the uploaded files to the directory \"files\" beside FILE. FILE may be \"-\" for standard output; " +
-			"add --files then. The cluster may be running or stopped.\n" +
+			"if there are uploads, that requires --files. The cluster may be running or stopped.\n" +
 			"To resume an interrupted export, run the same command again. An export to standard output cannot be resumed.\n\n" +
 			"If a cluster of several machines is stopped or has lost its majority, stop px on one machine and run px export there. " +
 			"That export may lack the newest messages. With more machines than replicas, add the others' data with --survivor.\n\n" +
@@ -62,6 +62,9 @@ func survivorFlag(condition string) cli.Flag {
 		"stopped machine's data directory, and use the best replica of each stream; may be repeated"}
 }
 
+var errOmitsUploads = errors.New("an export to standard output would omit the uploaded files: " +
+	"add --files DIR to copy them, or --files off to omit them")
+
 func export(c *cli.Context) error {
 	files := filesDirOf(c)
 	open := func(cfg app.Config) (roomlog.Log, error) {
@@ -74,6 +77,11 @@ func export(c *cli.Context) error {
 	return runTransfer(c, "exported", open, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 		if err := requireRooms(ctx, log); err != nil {
 			return transfer.Summary{}, err
+		}
+		if path == "-" && c.String("files") == "" {
+			if keys, err := roomlog.Files(log).List(ctx, ""); err != nil || len(keys) > 0 {
+				return transfer.Summary{}, errors.Join(errOmitsUploads, err)
+			}
 		}
 		opts.AccessFile = service.AsCaller
 		opts.CheckSpace = func(bytes int64) error { return backupdir.CheckSpace(filepath.Dir(path), bytes) }

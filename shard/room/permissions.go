@@ -234,8 +234,8 @@ func NotAllowed(why string) error { return &comms.Error{Code: comms.CodeNotAllow
 // allowedToChange checks whether a person may edit or delete a message. If anyAuthor is true, the message's author
 // does not matter.
 func (f *Facts) allowedToChange(person *Person, m *roomlog.Record, anyAuthor bool) error {
-	switch {
-	case anyAuthor, m.User == person.User && m.Own && person.Key != "":
+	switch author := m.Header(); {
+	case anyAuthor, author.User == person.User && author.Own && person.Key != "":
 		return nil
 	case m.User == comms.NoticeUser && m.Kind == roomlog.KindTopic && person.Key != "" && f.Allowed(person, actTopic) == nil:
 		// A user who may set the topic may also change a topic that the room itself has posted, since the user could

@@ -1,6 +1,7 @@
 package roomlog
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -90,13 +91,14 @@ type Attachment struct {
 }
 
 // Attachments scans a room and returns the files in its messages. A closed room has none. It returns an error, along with
-// what it has found, unless it has read the room to its end. After success, any other file of the room can be deleted.
+// what it has found, unless it has read all records. After success, any other file of the room can be deleted.
 func Attachments(ctx context.Context, log Log, partition int, room string) (found []Attachment, err error) {
 	head, info, err := log.Head(ctx, partition, room)
 	if err != nil || info.IsClosed() {
 		return nil, err
 	}
 	last := uint64(0)
+	var damage error
 	for r, err := range EachRecord(ctx, log, partition, room, 1) {
 		if err != nil {
 			return found, err
@@ -105,10 +107,10 @@ func Attachments(ctx context.Context, log Log, partition int, room string) (foun
 			file, _ := r.message().Fields.File()
 			found = append(found, Attachment{Partition: partition, Seq: r.Seq, Time: r.Time, Key: key, File: file})
 		}
-		last = r.Seq
+		last, damage = r.Seq, cmp.Or(damage, r.DamageError())
 	}
 	if last < head.Seq {
 		return found, fmt.Errorf("cannot list a room's files: storage returned only the first %d of the room's %d records", last, head.Seq)
 	}
-	return found, nil
+	return found, damage
 }

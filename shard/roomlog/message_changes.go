@@ -53,6 +53,9 @@ func (r *Record) message() (message comms.Record) {
 // withMessage returns a KindChanged copy of the record with the content of message.
 func (r Record) withMessage(message comms.Record) Record {
 	r.Kind, r.Content = KindChanged, comms.JoinContent(message.Content, message.Fields)
+	if r.IsDeleted() { // A deletion is the only change that may overwrite a damaged row.
+		r.Remains = nil
+	}
 	return r
 }
 

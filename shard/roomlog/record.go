@@ -28,6 +28,10 @@ type Record struct {
 	ID      string // client message id
 	Time    int64  // partition owner's clock, Unix milliseconds
 	Content string
+
+	// Remains is set only in the stand-in for a damaged row. It has the row's fields except Kind and Content, or is the
+	// zero Record if those are damaged too.
+	Remains *Record `json:"-"`
 }
 
 // IsStateOnly reports whether Append applies the record's room setting or topic without storing the record.

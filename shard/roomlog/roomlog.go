@@ -123,7 +123,7 @@ type Reader interface {
 	Creation(ctx context.Context, partition int, room string) (Record, error)
 	// Read returns records with Seq >= from in ascending order, skipping any that Cut has removed. It returns at most
 	// limit records and about maxBytes of content, but at least one record if any exists. If any other record is
-	// missing from the page, it returns an error that wraps ErrDamaged, as does ReadBack.
+	// unreadable, it returns a StandIn in its place, or an error that wraps ErrDamaged, as do the other methods. See Strictly.
 	Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]Record, error)
 	// ReadBack returns the newest records with Seq < before, in ascending order.
 	ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]Record, error)

@@ -56,8 +56,8 @@ func (s *Scheduler) FindPosted(ctx context.Context, user string, entry schedule.
 			return nil, searched, nil
 		case err != nil:
 			return nil, searched, ErrNotSending
-		case rec.User == user && rec.ID == id:
-			return rec, rec.Seq, nil
+		case rec.Header().User == user && rec.Header().ID == id:
+			return rec.Header(), rec.Seq, nil
 		}
 		searched = rec.Seq
 	}

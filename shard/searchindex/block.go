@@ -124,19 +124,20 @@ func (b *block) memory() int64 {
 // entry is a record with its text and fields separated, which otherwise takes a third of a scan's time.
 type entry struct {
 	comms.Record
-	kind roomlog.Kind
+	kind      roomlog.Kind
+	isDamaged bool
 }
 
-// newEntry converts a record. Deleted messages, and records that change messages, get no text and therefore never
+// newEntry converts a record. Deleted and damaged messages, and records that change messages, get no text and therefore never
 // match, because no user wrote their text.
 func newEntry(r *roomlog.Record) entry {
-	e := entry{comms.Record{Seq: r.Seq, Epoch: r.Epoch, User: r.User, ID: r.ID, Time: r.Time, Own: r.Own}, r.Kind}
+	e := entry{comms.Record{Seq: r.Seq, Epoch: r.Epoch, User: r.User, ID: r.ID, Time: r.Time, Own: r.Own}, r.Kind, r.IsDamaged()}
 	e.Content = r.Content
 	if r.Kind > roomlog.KindTopic {
 		e.Content, e.Fields, _ = comms.SplitContent(r.Content)
 	}
 	isChange := r.Kind == roomlog.KindSet && e.Fields.ChangesMessages()
-	if r.IsDeleted() || isChange {
+	if r.IsDeleted() || isChange || r.IsDamaged() {
 		e.Content = ""
 	}
 	return e

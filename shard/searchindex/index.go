@@ -176,7 +176,7 @@ func (p *Partition) endLoad(l *load, loaded map[uint64]loadedBlock) {
 	delete(p.loads, l)
 	for number, b := range loaded {
 		isOutdated := slices.ContainsFunc(l.dropped, func(r blockRange) bool { return r.contains(number) })
-		if isOutdated || p.rooms == nil || p.index.IsFull() {
+		if isOutdated || b.isDamaged() || p.rooms == nil || p.index.IsFull() {
 			b.text.free()
 			continue
 		}

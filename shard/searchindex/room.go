@@ -2,6 +2,7 @@ package searchindex
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms"
@@ -57,6 +58,11 @@ type reader struct {
 type loadedBlock struct {
 	*block
 	entries []entry
+}
+
+// isDamaged reports whether the block has a stand-in, which the index must not keep.
+func (b loadedBlock) isDamaged() bool {
+	return slices.ContainsFunc(b.entries, func(e entry) bool { return e.isDamaged })
 }
 
 // direction is the order in which an operation visits blocks.

@@ -27,6 +27,9 @@ func ReserveLostNames(ctx context.Context, log roomlog.Log) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if directory.DamagedRecord() != 0 { // A reservation would supersede the account that px repair may yet restore.
+		return nil, accounts.ErrDamaged
+	}
 	version, err := log.Version(ctx)
 	if err != nil {
 		return nil, err
@@ -86,7 +89,7 @@ func (s lostNameSearch) inPartition(ctx context.Context, partition int) (failure
 	}
 }
 
-func (s lostNameSearch) inRoom(ctx context.Context, partition int, info roomlog.RoomInfo) error {
+func (s lostNameSearch) inRoom(ctx context.Context, partition int, info roomlog.RoomInfo) (damage error) {
 	needsAccounts := !comms.IsPersonal(info.Name) // A personal room remains after its user has unregistered.
 	for key := range info.Facts {
 		needsAccounts = needsAccounts || accounts.IsTiedToName(info.Name, comms.Fact{Key: key})
@@ -109,9 +112,11 @@ func (s lostNameSearch) inRoom(ctx context.Context, partition int, info roomlog.
 		if err != nil {
 			return err
 		}
-		if r.Own && r.Kind != roomlog.KindSet { // The settings that count are among info.Facts.
-			s.add(r.User)
+		if author := r.Header(); author.Own && r.Kind != roomlog.KindSet { // The settings that count are among info.Facts.
+			s.add(author.User)
+		} else if author.User == "" {
+			damage = cmp.Or(damage, r.DamageError())
 		}
 	}
-	return nil
+	return damage
 }

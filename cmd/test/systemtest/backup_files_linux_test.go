@@ -240,7 +240,7 @@ func TestNewestMessageExpiresWithItsFile(t *testing.T) {
 	s.must(s.ada.SetFact(ctx, "brief", comms.Fact{Key: comms.FactKeeps, Value: "500"}))
 	shareFile(t, s.ada, "brief", []byte("a password"))
 	await(t, "the file's deletion", func() bool { return storedFiles(t, s.data, "brief") == 0 })
-	if export, _ := mustPx(t, 0, "export", "--data", s.data, "-"); strings.Contains(export, "a.bin") {
+	if export, _ := mustPx(t, 0, "export", "--data", s.data, "--files", "off", "-"); strings.Contains(export, "a.bin") {
 		t.Errorf("the export has the expired message: %s", export)
 	}
 }

@@ -198,7 +198,7 @@ func TestAcceptedLossKeepsTheNames(t *testing.T) {
 	}
 	startUpOn(t, d.dir, router)
 	awaitFaultNaming(t, router, lost)
-	mustPx(t, exitFailed, "export", "--data", d.dir, "-")
+	mustPx(t, exitFailed, "export", "--data", d.dir, "--files", "off", "-")
 	mustPx(t, exitUsage, "export", "--data", d.dir, "--skip-partition", fmt.Sprint(membership.Partition(accounts.Room)), "-")
 	if out, _ := mustPx(t, 0, "accept-loss", "--data", d.dir, "--dry-run"); !strings.Contains(out, lost) {
 		t.Errorf("the dry run printed %q", out)
@@ -213,7 +213,7 @@ func TestAcceptedLossKeepsTheNames(t *testing.T) {
 		}
 	}
 	mustPx(t, 0, "user", "recover", "--router", router, "--data", d.dir, "ada")
-	mustPx(t, 0, "export", "--data", d.dir, "-")
+	mustPx(t, 0, "export", "--data", d.dir, "--files", "off", "-")
 }
 
 // TestLongRollbackCausesNoDamageReport opens a data directory in which 0.12.0 has changed records that have checksums.
@@ -237,7 +237,7 @@ func TestLongRollbackCausesNoDamageReport(t *testing.T) {
 	stopCleanly(old)
 	startUpOn(t, d.dir, router)
 	d.requireAllServed(t, router)
-	mustPx(t, 0, "export", "--data", d.dir, "-")
+	mustPx(t, 0, "export", "--data", d.dir, "--files", "off", "-")
 }
 
 func TestOlderAccountsFileFreesNoName(t *testing.T) {

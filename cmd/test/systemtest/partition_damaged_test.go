@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
 )
 
 // TestDamagedPartitionDoesNotAffectOthers checks that the other partitions can be used and exported.
@@ -70,9 +71,9 @@ func TestDamagedPartitionDoesNotAffectOthers(t *testing.T) {
 	}
 }
 
-// TestTailReportsUnreadableRecords also checks that the shard logs the error without naming the private room: readers of
+// TestTailPassesUnreadableRecords also checks that neither the log nor the fault names the private room: readers of
 // logs must not learn who talks to whom.
-func TestTailReportsUnreadableRecords(t *testing.T) {
+func TestTailPassesUnreadableRecords(t *testing.T) {
 	t.Parallel()
 	const room, records = "ada+bob", 2000
 	dir, key := t.TempDir(), newKey(t)
@@ -103,13 +104,14 @@ func TestTailReportsUnreadableRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	shard = startShard(t, dir, "s1", "--log-level", "debug")
-	tail, _, err := spawn(t, exec.Command(pxBinary(), "tail", "--router", startRouter(t, dir).addr("client"), "--user", "ada", "--key", keyFile(t, key), "--room", room, "--since", "0"))
-	if err != nil {
-		t.Fatal(err)
+	addr := startRouter(t, dir).addr("client")
+	out, _ := mustPx(t, 0, "tail", "--router", addr, "--user", "ada", "--key", keyFile(t, key), "--room", room, "--since", "0", "--no-follow")
+	intact, lost := strings.Count(out, strings.Repeat("x", 100)), strings.Count(out, roomlog.LostText)
+	if intact+lost != records || lost == 0 || lost > pageSize/100 {
+		t.Errorf("px tail has printed %d messages and %d stand-ins", intact, lost)
 	}
-	awaitLog(t, tail, room+": cannot read further messages from storage; trying again")
-	awaitLog(t, shard, "removed slow sessions")
-	if strings.Contains(shard.log(), room) {
-		t.Error("the log names the room") // The failure prints the log.
+	status := awaitFailedCheck(t, addr, dir, "has unreadable records")
+	if strings.Contains(shard.log()+status, room) {
+		t.Errorf("the log or the status names the room: %s", status) // The failure prints the log.
 	}
 }

@@ -317,7 +317,7 @@ func TestLongProfileSurvivesRestoreUntilDeletion(t *testing.T) {
 	c.admin("user block", "ada")
 	c.awaitProfile(guest, "ada", "", nil)
 	c.admin("user delete", "--yes", "ada")
-	if out, _ := mustPx(t, 0, "export", "--data", dir, "-"); strings.Contains(out, "Augusta") {
+	if out, _ := mustPx(t, 0, "export", "--data", dir, "--files", "off", "-"); strings.Contains(out, "Augusta") {
 		t.Errorf("a name remains after the deletion:\n%s", out)
 	}
 	await(t, "the picture to be deleted", func() bool { return storedFiles(t, dir, "@ada") == 0 })

@@ -32,7 +32,7 @@ func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
 	// These commands start servers, generate load as guests, or connect to no router.
 	tested := map[string]bool{"up": true, "demo": true, "shard": true, "router": true, "ssh": true, "web": true, "stress": true, "export": true, "import": true, "version": true, "manual": true}
 	tested["help"], tested["completion"], tested["machine"] = true, true, true
-	tested["setup"], tested["backup"], tested["accept-loss"] = true, true, true
+	tested["setup"], tested["backup"], tested["repair"], tested["accept-loss"] = true, true, true, true
 	const rejected = "registration is closed"
 	for _, c := range []struct {
 		on   *scripted

@@ -62,6 +62,8 @@ type Entry struct {
 	codeExpires time.Time // when the device code expires
 	codeCreator creator   // the operator whose recovery created the code; otherwise zero
 
+	isUnconfirmed bool // a later record is damaged; see damage.go
+
 	unparsed string // the stored form, if parseEntry has failed; the other fields are then placeholders
 }
 
@@ -81,9 +83,10 @@ func (e *Entry) setCode(hash string, expires time.Time) {
 	e.codeHash, e.codeExpires, e.codeCreator = hash, expires, creator{}
 }
 
-// isBlocked reports whether the name is currently blocked or deleted.
+// isBlocked reports whether the name is currently blocked or deleted, or may be.
 func (e *Entry) isBlocked() bool {
-	return e.Blocked || e.Deleted || (e.BlockedUntil > time.Now().UnixMilli() && !e.blockCountdown.isOver())
+	isSuspended := e.BlockedUntil != 0 && e.BlockedUntil > time.Now().UnixMilli() && !e.blockCountdown.isOver()
+	return e.Blocked || e.Deleted || e.isUnconfirmed || isSuspended
 }
 
 // Tokens in an encoded entry. Those that end in a colon are prefixes. Public keys are longer than any token, so the

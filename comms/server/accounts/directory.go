@@ -23,6 +23,8 @@ type Directory struct {
 	hasExternals atomic.Bool  // any account is or was external
 	deadline     atomic.Int64 // the result of nextDeadline, or 0 if it must be computed; written with mu held
 
+	holdsRegistration atomic.Bool // see HoldRegistration
+
 	mu      contain.RWMutex
 	loading bool // the directory is not loaded yet, so every name is rejected
 	changes changeLog
@@ -43,6 +45,9 @@ type contents struct {
 	pins         map[int]comms.PartitionPin // by partition
 	deletedCount int                        // number of deleted accounts
 	lastSignIn   int64                      // the newest Identity.SignedIn of all accounts
+
+	damaged             uint64 // see DamagedRecord
+	isServerUnconfirmed bool   // the damaged record may have changed the server's settings
 
 	invitationsTo map[string][]string // code hashes of the external invitations, by room
 	invitedNames  map[string][]string // by code hash: the folded names that have ever used an invitation
@@ -145,7 +150,7 @@ func (d *Directory) applyFact(fact comms.Fact, storedAt int64) {
 		d.policy.Store(&timedPolicy{policy, newCountdown(storedAt, policy.Until.UnixMilli())})
 	case fact.Key == serverKey:
 		settings := serverSettings{}.with(fact.Value)
-		d.server = &settings
+		d.server, d.isServerUnconfirmed = &settings, false
 		d.deadline.Store(0)
 	case fact.Key == setupKey:
 		d.setup = parseSetupInvitation(fact.Value)
@@ -208,6 +213,10 @@ func (d *Directory) checkLocked(name, key string) (authenticated bool, err error
 	switch {
 	case d.loading:
 		return false, ErrNotLoaded
+	case d.damaged != 0 && key == "":
+		return false, errDamagedGuest
+	case d.damaged != 0 && !(hasKey && d.isConfirmed(&e)):
+		return false, ErrDamaged
 	case d.isPrivate() && (name != e.Name || !hasKey):
 		return false, d.errPrivate()
 	case expiry.IsOn() && !e.isBlocked() && expiry.HasExpired(&e, time.Now()): // The server is private, so the key belongs to the account.

@@ -194,7 +194,7 @@ func (d *Directory) Private() bool {
 // isPrivate is Private for a caller that holds d.mu.
 func (d *Directory) isPrivate() bool {
 	access := d.settings().access
-	return access == AccessPrivate || d.privateByDefault && (d.loading || access == "")
+	return access == AccessPrivate || d.privateByDefault && (d.loading || d.isServerUnconfirmed || access == "")
 }
 
 // TeamName returns the team's name, or "" if it has none.

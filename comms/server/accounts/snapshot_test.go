@@ -95,7 +95,7 @@ func TestReplaceTakesEveryField(t *testing.T) {
 	applyNow(t, other, asUser("ada", comms.AddBot, "T"), serverChange(comms.SetDoor, PolicyClosed))
 	other.deadline.Store(0)
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[Directory]()) {
-		isCopiedSingly := len(field.Index) == 1 && !slices.Contains([]string{"mu", "loading", "deadline"}, field.Name)
+		isCopiedSingly := len(field.Index) == 1 && !slices.Contains([]string{"mu", "loading", "deadline", "holdsRegistration"}, field.Name)
 		if isCopiedSingly && reflect.ValueOf(other).Elem().FieldByIndex(field.Index).IsZero() {
 			t.Errorf("the test does not set %s", field.Name)
 		}

@@ -13,6 +13,9 @@ import (
 func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
+	if err := d.checkConfirmed(c, actionTable()[c.Do].setting != nil); err != nil {
+		return fact, err
+	}
 	if d.isPrivate() {
 		if c, err = d.screenNewKey(c, now); err != nil {
 			return fact, err
@@ -55,6 +58,9 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	}
 	if err = cmp.Or(err, e.checkExternalEntry()); err != nil {
 		return fact, err
+	}
+	if e.Claimed && !before.Claimed && d.holdsRegistration.Load() {
+		return fact, errRegistrationHeld
 	}
 	if before.holdsRole() && !e.holdsRole() && !e.Deleted {
 		e.term++ // The operator's read tokens and recovery codes must not return with the role.

@@ -52,7 +52,12 @@ type Placement struct {
 	Restored bool      `json:"restored,omitempty"` // the rooms are from an export, so a lost folder is another cluster's
 	Complete bool      `json:"complete,omitempty"` // an inventory has found all files without a folder
 	Accepted []string  `json:"accepted,omitempty"` // the sorted Key.ID of the files whose loss the operator has accepted
+
+	// Lost has the Key.ID of up to maxLost files that were found missing or damaged. Release 0.13.0 drops it.
+	Lost []string `json:"lost,omitempty"`
 }
+
+const maxLost = 100
 
 // Accepts reports whether the operator has accepted the loss with this ID.
 func (p Placement) Accepts(id string) bool {
@@ -60,9 +65,16 @@ func (p Placement) Accepts(id string) bool {
 	return found
 }
 
+// AddLost notes a missing or damaged file, unless its loss is accepted.
+func (p *Placement) AddLost(key Key) {
+	if id := key.ID(); len(p.Lost) < maxLost && !p.Accepts(id) && !slices.Contains(p.Lost, id) {
+		p.Lost = append(p.Lost, id)
+	}
+}
+
 // withFolder returns a placement for another folder, or for none. It keeps only what does not depend on the folder.
 func (p Placement) withFolder(name string, target Tier) Placement {
-	return Placement{Folder: name, Target: target, Settled: target, Moved: p.Moved, Restored: p.Restored, Accepted: p.Accepted}
+	return Placement{Folder: name, Target: target, Settled: target, Moved: p.Moved, Restored: p.Restored, Accepted: p.Accepted, Lost: p.Lost}
 }
 
 // Amend changes the placement, and starts again after a conflict. It requires no bucket.
@@ -77,6 +89,17 @@ func (t *Tiered) Amend(ctx context.Context, change func(*Placement)) error {
 			return err
 		}
 	}
+}
+
+// AmendLosses is Amend for a change of Lost or Accepted. It writes nothing if both stay the same.
+func (t *Tiered) AmendLosses(ctx context.Context, change func(*Placement)) error {
+	before, _, err := t.Embedded.Placement(ctx)
+	after := Placement{Lost: slices.Clone(before.Lost), Accepted: slices.Clone(before.Accepted)}
+	change(&after)
+	if err != nil || slices.Equal(after.Lost, before.Lost) && slices.Equal(after.Accepted, before.Accepted) {
+		return err
+	}
+	return t.Amend(ctx, change)
 }
 
 // ErrConflict means that another process has changed the Placement.

@@ -303,7 +303,7 @@ func (h *Handler) authenticate(req *http.Request, topic string) (*authenticatedW
 			h.ReadNames(req.Context())
 		}
 	}
-	if !h.Names.Loaded() {
+	if !h.Names.Loaded() || h.Names.DamagedRecord() != 0 {
 		return nil, errAccountsUnread
 	}
 	for _, secret := range secrets {

@@ -34,6 +34,7 @@ type Summary struct {
 
 // Hash reads all rooms of a log that is not in use. The result equals that of Mirror.Finish if the logs are equal.
 func Hash(ctx context.Context, log roomlog.Log, partitions int) (Summary, error) {
+	ctx = roomlog.Strictly(ctx)
 	sum := newLogSum()
 	for partition := range partitions {
 		names, err := roomNames(ctx, log, partition)

@@ -63,6 +63,7 @@ func (m *Mirror) Progress() (done, total uint64) {
 // Pass copies and verifies what has changed since the previous pass. It may be repeated after any error except
 // ErrDiverged and ErrTargetInUse.
 func (m *Mirror) Pass(ctx context.Context) error {
+	ctx = roomlog.Strictly(ctx)
 	if err := m.prepare(ctx); err != nil {
 		return err
 	}
@@ -78,6 +79,7 @@ func (m *Mirror) Pass(ctx context.Context) error {
 // a summary of the target. Shards may continue on either log afterwards, and if they do so on the source, passes may
 // continue too.
 func (m *Mirror) Finish(ctx context.Context) (Summary, error) {
+	ctx = roomlog.Strictly(ctx)
 	if err := m.prepare(ctx); err != nil {
 		return Summary{}, err
 	}

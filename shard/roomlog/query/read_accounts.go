@@ -42,6 +42,12 @@ func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d 
 			return err
 		}
 	}
+	if seq := d.DamagedRecord(); seq != 0 {
+		page, err := log.Read(ctx, partition, accounts.Room, seq, 1, 1)
+		if err == nil && len(page) > 0 && page[0].Seq == seq && !page[0].IsDamaged() {
+			return rebuildAccounts(ctx, log, partition, d)
+		}
+	}
 	for {
 		known := d.LastApplied()
 		// Read the newest known record again. If it is missing or different, the log has lost its newest records.
@@ -49,23 +55,36 @@ func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d 
 		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 			return err
 		}
-		switch lost := known.Seq > 0 && (len(page) == 0 || page[0].Seq != known.Seq || page[0].Epoch != known.Epoch); {
-		case lost: // rebuild in a new directory, so that no account looks unregistered meanwhile
-			rebuilt := accounts.NewUnloaded()
-			err := applyAccountRecords(ctx, log, partition, rebuilt)
-			if err == nil {
-				d.Replace(rebuilt)
+		if known.Seq > 0 {
+			if len(page) == 0 || page[0].Seq != known.Seq || page[0].Epoch != known.Epoch && !page[0].IsDamaged() {
+				return rebuildAccounts(ctx, log, partition, d)
 			}
-			return err
-		case known.Seq > 0:
 			page = page[1:]
 		}
 		if len(page) == 0 {
 			return nil
 		}
+		for seq := known.Seq + 1; seq < page[0].Seq; seq++ { // The room is never truncated, so its first records are lost.
+			d.ApplyDamaged(comms.Position{Seq: seq, Epoch: page[0].Epoch})
+		}
 		for i := range page {
+			at := comms.Position{Seq: page[i].Seq, Epoch: page[i].Epoch}
+			if page[i].IsDamaged() {
+				d.ApplyDamaged(at)
+				continue
+			}
 			fact, ok := page[i].Name()
-			d.ApplyDated(comms.Position{Seq: page[i].Seq, Epoch: page[i].Epoch}, page[i].Time, fact, ok)
+			d.ApplyDated(at, page[i].Time, fact, ok)
 		}
 	}
+}
+
+// rebuildAccounts reads all records into a new directory first, so that no account looks unregistered meanwhile.
+func rebuildAccounts(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
+	rebuilt := accounts.NewUnloaded()
+	err := applyAccountRecords(ctx, log, partition, rebuilt)
+	if err == nil {
+		d.Replace(rebuilt)
+	}
+	return err
 }

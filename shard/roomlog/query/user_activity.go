@@ -25,6 +25,7 @@ type UserActivity struct {
 	Roles           []comms.Fact     // setting changes that remove the users' roles and bans
 	SoleAuthor      bool             // the users created the room, and nobody else has posted in it
 	Reports         []uint64         // sequences of abuse reports by others that quote the users' messages
+	Unattributed    []uint64         // sequences of damaged records whose author is unknown
 
 	// ReactionRecords are the sequences of the records that add or remove the users' reactions, and so contain the
 	// emoji. Delete these records after applying Reactions, because removing a reaction adds another such record.
@@ -71,7 +72,7 @@ func FindUserActivity(ctx context.Context, log roomlog.Log, partition int, isSel
 		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 			return err
 		}
-		if len(d.UndoFacts())+len(d.Roles)+len(d.ReactionRecords) > 0 || d.SoleAuthor {
+		if len(d.UndoFacts())+len(d.Roles)+len(d.ReactionRecords)+len(d.Unattributed) > 0 || d.SoleAuthor {
 			found(d)
 		}
 	}
@@ -120,8 +121,12 @@ func (d *UserActivity) findRecords(ctx context.Context, log roomlog.Log, partiti
 		if err != nil {
 			return err
 		}
-		isSystem := r.User == comms.NoticeUser || r.User == comms.OperatorUser
-		others = others || !isSelected(r.User) && !isSystem
+		author := r.Header().User
+		if r.IsDamaged() && author == "" {
+			d.Unattributed = append(d.Unattributed, r.Seq)
+		}
+		isSystem := author == comms.NoticeUser || author == comms.OperatorUser
+		others = others || !isSelected(author) && !isSystem
 		topicHasRecord = topicHasRecord || r.Kind == roomlog.KindTopic && r.User != comms.NoticeUser && r.Content == room.Description
 		if readAll = recent.Look(r.Time, activityIn(r, isSelected)...); !readAll {
 			break
@@ -178,7 +183,7 @@ func activityIn(r *roomlog.Record, isSelected func(user string) bool) []activity
 		}
 		return nil
 	}
-	if _, hasText := r.Text(); hasText && !r.IsDeleted() && isSelected(r.User) {
+	if _, hasText := r.Text(); hasText && !r.IsDeleted() && isSelected(r.Header().User) {
 		return []activityItem{{seq: r.Seq, hasText: true}}
 	}
 	if isReportQuoting(r, isSelected) {

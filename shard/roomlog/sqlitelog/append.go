@@ -31,6 +31,9 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 		}
 		for i := range records {
 			r := &records[i]
+			if err := p.checkStorable(r); err != nil {
+				return err
+			}
 			room, isCached := p.roomIDs[r.Room]
 			if !isCached || r.Kind == roomlog.KindCreated {
 				if found == nil {

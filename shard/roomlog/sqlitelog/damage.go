@@ -3,6 +3,7 @@ package sqlitelog
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -11,8 +12,7 @@ import (
 )
 
 // damageRemedy is the fix for a damaged partition file.
-const damageRemedy = "check the disk; stop px and restore the partition's file from a copy, or save the readable records " +
-	"with px export and restore that export (see px help troubleshooting)"
+const damageRemedy = "check the disk; stop px, and run px repair with a backup (see px help repair.md)"
 
 // zeroedText marks a zeroed sector within a long text, for records without a checksum. Users cannot send this character.
 const zeroedText = "\x00\x00\x00\x00\x00\x00\x00\x00"
@@ -23,6 +23,7 @@ type pageQuery struct {
 	from, to        uint64
 	backward        bool
 	limit, maxBytes int
+	onlySettings    bool // skip the records that set neither the topic nor a setting; only for run
 }
 
 // checkComplete returns an error if records are missing from a page, which is in the order in which it was read. SQLite
@@ -87,7 +88,20 @@ func (l *Log) FindStrays(ctx context.Context, partition int) error {
 	if err == nil && strays > 0 {
 		err = fmt.Errorf("%w: a record's room or sequence is unreadable", roomlog.ErrDamaged)
 	}
+	if err == nil { // This compares each room's name with its copy in the index.
+		err = l.withDB(partition, func(db *sql.DB) error { return checkIntegrity(ctx, db, "rooms") })
+	}
 	l.damage.Observe(partition, err, func(ctx context.Context) error { return l.FindStrays(ctx, partition) })
+	return err
+}
+
+// checkIntegrity makes SQLite verify a table with its indexes, or the whole file if scope is a number of errors.
+func checkIntegrity(ctx context.Context, db *sql.DB, scope string) error {
+	var result string
+	err := db.QueryRowContext(ctx, "PRAGMA integrity_check("+scope+")").Scan(&result)
+	if err == nil && result != "ok" {
+		return fmt.Errorf("%w: SQLite has found an inconsistent table", roomlog.ErrDamaged)
+	}
 	return err
 }
 
@@ -104,8 +118,8 @@ type scrubCursor struct {
 	mu        sync.Mutex // held while scrubbing
 	finished  time.Time  // when the last pass ended
 	partition int
-	room      string // the room being read, or the previous one if next is 0
-	next      uint64 // the next sequence to read
+	room      string          // the room being read, or the previous one if replay is nil
+	replay    *roomlog.Replay // of the records that have been read
 }
 
 // scrub continues to read the given partitions, which are sorted. The reads themselves record any damage.
@@ -124,39 +138,53 @@ func (l *Log) scrub(ctx context.Context, partitions []int) {
 			continue
 		}
 		if partition > c.partition {
-			c.partition, c.room, c.next = partition, "", 0
+			c.partition, c.room, c.replay = partition, "", nil
 		}
 		if !l.scrubPartition(ctx, c, deadline) {
 			return
 		}
 	}
-	c.finished, c.partition, c.room, c.next = time.Now(), 0, "", 0
+	c.finished, c.partition, c.room, c.replay = time.Now(), 0, "", nil
 }
 
 // scrubPartition reads from the cursor until the deadline, and reports whether it has finished the partition. An error
-// finishes it too.
+// ends only its room.
 func (l *Log) scrubPartition(ctx context.Context, c *scrubCursor, deadline time.Time) (finished bool) {
 	defer l.closeAfterRead(c.partition)()
 	for time.Now().Before(deadline) {
-		if c.next == 0 {
+		if c.replay == nil {
 			rooms, err := l.Rooms(ctx, c.partition, c.room, 1)
-			if err != nil || len(rooms) == 0 {
+			if err != nil || len(rooms) == 0 || rooms[0].Name <= c.room {
 				l.FindStrays(ctx, c.partition) //nolint:errcheck // it records any damage
 				return true
 			}
-			c.room, c.next = rooms[0].Name, 1
-			if _, err := l.Creation(ctx, c.partition, c.room); err != nil {
-				return true
+			c.room, c.replay = rooms[0].Name, &roomlog.Replay{}
+		}
+		corrections, isDone, err := l.continueReplay(ctx, c.partition, c.room, c.replay)
+		if err == nil && !corrections.IsEmpty() {
+			err = l.correctSettings(c.partition, c.room, c.replay.Next()-1, corrections)
+			if errors.Is(err, errRoomChanged) {
+				continue
+			}
+			if err != nil {
+				l.observeWrongSettings(c.partition, c.room)
 			}
 		}
-		page, err := l.Read(ctx, c.partition, c.room, c.next, scrubRecords, 1<<20)
-		if err != nil {
-			return true
-		}
-		c.next = 0
-		if len(page) > 0 {
-			c.next = page[len(page)-1].Seq + 1
+		if isDone || err != nil {
+			c.replay = nil
 		}
 	}
 	return false
+}
+
+// observeWrongSettings reports a fault for as long as a room's settings differ from its records.
+func (l *Log) observeWrongSettings(partition int, room string) {
+	wrong := fmt.Errorf("%w: the settings of room %s differ from its records", roomlog.ErrDamaged, room)
+	l.damage.Observe(partition, wrong, func(ctx context.Context) error {
+		corrections, err := l.CheckSettings(ctx, partition, room)
+		if err == nil && !corrections.IsEmpty() {
+			return wrong
+		}
+		return err
+	})
 }

@@ -28,7 +28,8 @@
 //
 // # Durability
 //
-// By default, every append is synced, and survives a power failure. With Sync "normal",
+// By default, every append is synced, survives a power failure, and leaves the write-ahead log within 10 seconds
+// (checkpoint.go). With Sync "normal",
 // each partition keeps at least everything up to its last checkpoint (one per second) or
 // synced write. Only the newest transactions are lost, so there are no gaps. The
 // directory's identity, new epochs and new rooms are always synced. Cut, Release and the
@@ -36,9 +37,9 @@
 //
 // # Damage
 //
-// Reads fail if a page of records has a gap, or a record does not match its checksum, and
-// the health check reads all records once a day: see damage.go and checksum.go. The tables
-// of rooms and settings have no checksums.
+// Each record has checksums (checksum.go), and each read checks for gaps (damage.go). Readers get stand-ins for damaged
+// records (stand_ins.go). The health check reads all records once a day, and corrects the tables of rooms and settings,
+// which have no checksums (verify_settings.go). repair.go rebuilds a damaged file.
 //
 // # Erasure
 //

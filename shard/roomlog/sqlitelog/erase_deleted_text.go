@@ -83,6 +83,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 		defer conn.Close()
 		return p.erase(ctx, conn, epoch)
 	})
+	p.noteFailedSync(err)
 	return l.writeError("cannot erase the text of deleted messages in", partition, true, err)
 }
 
@@ -249,7 +250,7 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 var errWALInUse = fmt.Errorf("%w: cannot empty the SQLite write-ahead log while it is being read", roomlog.ErrRefused)
 
 // emptyWAL checkpoints the whole write-ahead log and truncates it. It waits up to lockWait for readers.
-func (p *partitionFile) emptyWAL(ctx context.Context, conn *sql.Conn) error {
+func (p *partitionFile) emptyWAL(ctx context.Context, conn rowQuerier) error {
 	p.checkpointing.Lock()
 	defer p.checkpointing.Unlock()
 	for deadline := time.Now().Add(lockWait); ; time.Sleep(lockPoll) {

@@ -16,13 +16,6 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-const (
-	checkpointInterval = time.Second            // checkpoint a changed file after this long
-	checkpointCommits  = 1000                   // checkpoint early after this many commits
-	checkpointSynced   = 64                     // with roomlog.SyncFull, no checkpoint before this many commits; see minCommits
-	checkpointPause    = 100 * time.Millisecond // minimum timer delay, to batch files that are due soon
-)
-
 // idleTimeout is how long an unused file stays open; it may take up to twice as long to close. Owners read the owner
 // record of each partition with loaded rooms every 4 seconds, which keeps those files open.
 const idleTimeout = 5 * time.Second
@@ -215,15 +208,13 @@ func (l *Log) runCheckpointer() {
 				p.closeIfReplaced()
 				l.logClose(p, p.closeIdle())
 			}
-			due, at := p.checkpointDue(now)
-			if !due {
-				if soonest.IsZero() || !at.IsZero() && at.Before(soonest) {
-					soonest = at
-				}
-				continue
+			at := p.checkpointDue(now)
+			if !at.IsZero() && !now.Before(at) {
+				p.runDueCheckpoint()
+				at = p.checkpointDue(now)
 			}
-			if err := p.checkpoint(context.Background()); err != nil {
-				l.logger.Debug("checkpoint", "partition", p.partition, "err", err)
+			if soonest.IsZero() || !at.IsZero() && at.Before(soonest) {
+				soonest = at
 			}
 		}
 		switch {

@@ -78,12 +78,15 @@ type partitionFile struct {
 	isDraft   bool // the file has a temporary name; see Log.ReplaceLost
 
 	commits         atomic.Int64 // commits since the last checkpoint
-	firstCommitSeen time.Time    // when the checkpointer noticed minCommits commits; used only by that goroutine
+	firstCommitSeen time.Time    // when the checkpointer noticed the first of them; used only by that goroutine
 	used            atomic.Bool  // used since the checkpointer's last sweep for idle files
 	listed          atomic.Bool  // the file is in the inventory, so it must not be recreated; false means unknown
 	hasMessages     atomic.Bool  // the partition is known to contain a message
 	factsSeen       atomic.Bool  // the table of room settings exists; false means unknown
 	lostTail        atomic.Bool  // the file was replaced since Acquire, so acknowledged records may be missing
+	isDoubtful      atomic.Bool  // a sync has failed, so the write-ahead log may be incomplete on disk
+
+	endless sync.Map // set of the names of the rooms whose newest records are unreadable
 
 	fingerprint atomic.Pointer[string] // of the file that was opened last; see Log.Origin
 
@@ -330,50 +333,6 @@ func (p *partitionFile) withOpenDB(f func(db *sql.DB) error) error {
 		p.used.Store(true)
 	}
 	return f(p.db)
-}
-
-// countCommit counts a commit. It wakes the checkpointer at minCommits, and again at checkpointCommits.
-func (p *partitionFile) countCommit() {
-	if n := p.commits.Add(1); n == p.minCommits() || n == checkpointCommits {
-		p.log.wakeCheckpointer()
-	}
-}
-
-// minCommits returns the number of commits that a checkpoint waits for. Synced commits need none to be durable. It
-// would cost two syncs, and the next message of a quiet room would wait for a third, which restarts the write-ahead log.
-func (p *partitionFile) minCommits() int64 {
-	if p.log.sync == roomlog.SyncFull {
-		return checkpointSynced
-	}
-	return 1
-}
-
-// checkpointDue reports whether the file needs a checkpoint now, and if so resets the commit count. Otherwise at is
-// when one will be due, or zero if too little was committed.
-func (p *partitionFile) checkpointDue(now time.Time) (due bool, at time.Time) {
-	n := p.commits.Load()
-	if n < p.minCommits() {
-		return false, time.Time{}
-	}
-	if p.firstCommitSeen.IsZero() {
-		p.firstCommitSeen = now
-	}
-	if at = p.firstCommitSeen.Add(checkpointInterval); n < checkpointCommits && now.Before(at) {
-		return false, at
-	}
-	p.commits.Store(0)
-	p.firstCommitSeen = time.Time{}
-	return true, time.Time{}
-}
-
-// checkpoint copies as much of the write-ahead log into the database as it can without waiting for readers.
-func (p *partitionFile) checkpoint(ctx context.Context) error {
-	return p.withOpenDB(func(db *sql.DB) error {
-		p.checkpointing.Lock()
-		defer p.checkpointing.Unlock()
-		_, err := db.ExecContext(ctx, "PRAGMA wal_checkpoint(PASSIVE)")
-		return err
-	})
 }
 
 // blockedError looks up the lock's holder, updates b, and returns a *roomlog.BlockedError with the time for which

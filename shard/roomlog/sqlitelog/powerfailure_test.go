@@ -322,27 +322,90 @@ func TestWriteErrorsAreRetryable(t *testing.T) {
 	}
 }
 
-// A checkpoint between two messages would cost three more syncs.
-func TestMessageOfAQuietRoomCostsOneSync(t *testing.T) {
+// Each message must leave the write-ahead log within 10 seconds, and yet the next one must wait for only one sync.
+func TestMessageOfAQuietRoomIsCheckpointedAndWaitsForOneSync(t *testing.T) {
 	dir := t.TempDir()
 	r := record(t, filepath.Join(dir, "partitions"))
-	const messages = 20
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, dir)
 		own := acquireWithRoom(t, l, 3)
-		r.addMark("first")
-		for seq := range uint64(messages) {
-			time.Sleep(3 * checkpointInterval)
-			if err := l.Append(t.Context(), 3, own.Epoch, []roomlog.Record{{Room: "r3", Seq: seq + 1, Kind: roomlog.KindMessage}}); err != nil {
+		wait := func(seconds int) {
+			for range seconds {
+				time.Sleep(time.Second)
+				l.Owner(t.Context(), 3) //nolint:errcheck // it keeps the file open, as an owner does
+			}
+			synctest.Wait()
+		}
+		count := func(match func(e event) bool) int {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			n := len(slices.DeleteFunc(r.events, func(e event) bool { return !match(e) }))
+			r.events = nil
+			return n
+		}
+		isSync := func(e event) bool { return e.kind == synced }
+		for seq := range uint64(5) {
+			wait(20)
+			if syncs := count(isSync); seq > 0 && syncs > 0 {
+				t.Errorf("an idle file has cost %d syncs", syncs)
+			}
+			text := fmt.Sprint("message ", seq)
+			if err := l.Append(t.Context(), 3, own.Epoch, []roomlog.Record{{Room: "r3", Seq: seq + 1, Kind: roomlog.KindMessage, Content: text}}); err != nil {
 				t.Fatal(err)
 			}
-		}
-		events := r.stop()
-		events = events[slices.IndexFunc(events, func(e event) bool { return e.kind == marked }):]
-		if syncs := len(slices.DeleteFunc(events, func(e event) bool { return e.kind != synced })); syncs != messages {
-			t.Errorf("%d messages have cost %d syncs", messages, syncs)
+			if syncs := count(isSync); syncs != 1 {
+				t.Errorf("%s has waited for %d syncs", text, syncs)
+			}
+			wait(10)
+			if count(func(e event) bool { return e.name == "003.db" && strings.Contains(string(e.data), text) }) == 0 {
+				t.Errorf("%s is still only in the write-ahead log", text)
+			}
 		}
 	})
+}
+
+func TestAppendAfterAFailedSyncSurvivesAPowerFailure(t *testing.T) {
+	for _, isRestarted := range []bool{false, true} {
+		dir, left := t.TempDir(), t.TempDir()
+		r := record(t, filepath.Join(dir, "partitions"))
+		l := open(t, dir)
+		own := acquireWithRoom(t, l, 3)
+		failSyncs := func(code int32) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.syncError = code
+		}
+		post := func(seq uint64, text string) error {
+			return l.Append(t.Context(), 3, own.Epoch, []roomlog.Record{{Room: "r3", Seq: seq, Kind: roomlog.KindMessage, Content: text}})
+		}
+		failSyncs(sqlite3.SQLITE_IOERR_FSYNC)
+		if post(1, "during the error") == nil {
+			t.Fatal("an unsynced message was acknowledged")
+		}
+		if _, err := l.Acquire(t.Context(), 3, own, own); !errors.Is(err, roomlog.ErrRefused) {
+			t.Fatalf("acquiring the partition during the error: %v", err)
+		}
+		failSyncs(0)
+		if isRestarted {
+			l.fileOf(3).isDoubtful.Store(false)
+		}
+		own, err := l.Acquire(t.Context(), 3, own, own)
+		at, _, headErr := l.Head(t.Context(), 3, "r3")
+		if err := errors.Join(err, headErr, post(at.Seq+1, "acknowledged")); err != nil {
+			t.Fatal(err)
+		}
+		d := newDisk()
+		for _, e := range r.stop() {
+			d.apply(e)
+		}
+		if err := errors.Join(os.Mkdir(left+"/partitions", 0o700), os.Link(dir+"/cluster.json", left+"/cluster.json")); err != nil {
+			t.Fatal(err)
+		}
+		d.writeSurvivors(t, left+"/partitions", 0, nil)
+		if page, err := open(t, left).Read(t.Context(), 3, "r3", at.Seq+1, 1, 1); err != nil || len(page) != 1 {
+			t.Errorf("restarted: %t; after the power failure, got %v, %v", isRestarted, page, err)
+		}
+	}
 }
 
 // macOS flushes the drive's write cache only if a full sync is requested.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	sqlite3 "modernc.org/sqlite/lib"
 
@@ -48,9 +47,9 @@ func (l *Log) withDB(partition int, f func(db *sql.DB) error) error {
 	return nil
 }
 
-// markDamaged wraps err in ErrDamaged if SQLite reports a corrupt file.
+// markDamaged wraps err in ErrDamaged if SQLite reports a corrupt file, or rejects a query because the schema is altered.
 func markDamaged(err error) error {
-	if hasCode(err, sqlite3.SQLITE_CORRUPT) || hasCode(err, sqlite3.SQLITE_NOTADB) {
+	if hasCode(err, sqlite3.SQLITE_CORRUPT) || hasCode(err, sqlite3.SQLITE_NOTADB) || hasCode(err, sqlite3.SQLITE_ERROR) {
 		return fmt.Errorf("%w: %w", roomlog.ErrDamaged, err)
 	}
 	return err
@@ -68,24 +67,41 @@ func markUnscannable(err error) error {
 
 // Head returns a room's newest position, topic and settings (facts).
 func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
+	at, info, err = l.head(roomlog.Strictly(ctx), partition, room)
+	l.damage.Observe(partition, err, func(ctx context.Context) error {
+		_, _, err := l.head(roomlog.Strictly(ctx), partition, room)
+		return err
+	})
+	if errors.Is(err, roomlog.ErrDamaged) && !roomlog.IsStrict(ctx) {
+		return l.head(ctx, partition, room)
+	}
+	return at, info, err
+}
+
+func (l *Log) head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
+	p := l.fileOf(partition)
 	err = l.withDB(partition, func(db *sql.DB) error {
 		id, description, err := findRoom(ctx, db, room)
 		if err != nil {
 			return err
 		}
 		read := []roomlog.RoomInfo{{Name: room, Description: description}}
-		if err := db.QueryRowContext(ctx, "SELECT "+firstSeqSQL+" FROM rooms WHERE id = ?", id).Scan(&read[0].First); err != nil {
+		if read[0].First, err = oldestSeq(ctx, db, id); err != nil {
 			return err
 		}
-		if err := l.fileOf(partition).addFacts(ctx, db, read); err != nil {
+		if err := p.addFacts(ctx, db, read); err != nil {
 			return err
 		}
 		info = read[0]
-		at, err = newestPosition(ctx, db, id, room)
-		return err
-	})
-	l.damage.Observe(partition, err, func(ctx context.Context) error {
-		_, _, err := l.Head(ctx, partition, room)
+		isKnown := true
+		if roomlog.IsStrict(ctx) {
+			at, err = newestPosition(ctx, db, id, room)
+		} else {
+			at, isKnown, err = salvageEnd(ctx, db, id, room)
+		}
+		if err == nil {
+			p.setLacksEnd(room, !isKnown)
+		}
 		return err
 	})
 	return at, info, err
@@ -135,26 +151,47 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 
 // readPage returns a page of records in the order in which they were read. It stops after q.maxBytes of content.
 func (l *Log) readPage(ctx context.Context, partition int, q pageQuery) (records []roomlog.Record, err error) {
+	records, err = l.readPageWith(ctx, partition, q, pageQuery.runVerified)
+	if !errors.Is(err, roomlog.ErrDamaged) {
+		return records, err
+	}
+	l.damage.Observe(partition, err, func(ctx context.Context) error {
+		_, err := l.readPageWith(ctx, partition, q, pageQuery.runVerified)
+		return err
+	})
+	if roomlog.IsStrict(ctx) {
+		return nil, err
+	}
+	return l.readPageWith(ctx, partition, q, pageQuery.salvage)
+}
+
+// pageReader is a way to read a page of the room with the given ID.
+type pageReader func(q pageQuery, ctx context.Context, db *sql.DB, roomID int64) ([]roomlog.Record, error)
+
+func (l *Log) readPageWith(ctx context.Context, partition int, q pageQuery, read pageReader) (records []roomlog.Record, err error) {
 	err = l.withDB(partition, func(db *sql.DB) error {
-		records = nil
 		id, _, err := findRoom(ctx, db, q.room)
-		if err != nil || q.from > maxSeq {
-			return err
+		if err == nil && q.from <= maxSeq {
+			records, err = read(q, ctx, db, id)
 		}
-		var isFull bool
-		if records, isFull, err = q.run(ctx, db, id); err != nil || q.limit < 1 || q.maxBytes < 1 {
-			return err
-		}
-		return q.checkComplete(ctx, db, id, records, isFull)
+		return err
 	})
 	if err != nil {
-		l.damage.Observe(partition, err, func(ctx context.Context) error {
-			_, err := l.readPage(ctx, partition, q)
-			return err
-		})
 		return nil, err
 	}
 	return records, nil
+}
+
+// runVerified reads the page, and returns an error if any of its records is damaged or missing.
+func (q pageQuery) runVerified(ctx context.Context, db *sql.DB, roomID int64) ([]roomlog.Record, error) {
+	records, isFull, err := q.run(ctx, db, roomID)
+	if err != nil || q.limit < 1 || q.maxBytes < 1 {
+		return records, err
+	}
+	if q.to == 0 && len(records) == 0 {
+		return nil, fmt.Errorf("%w: room %s lacks the record of its creation", roomlog.ErrDamaged, q.room)
+	}
+	return records, q.checkComplete(ctx, db, roomID, records, isFull)
 }
 
 // run reads the page. isFull reports whether it has reached one of its limits.
@@ -162,6 +199,9 @@ func (q pageQuery) run(ctx context.Context, db *sql.DB, roomID int64) (records [
 	query := "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key ASC LIMIT ?"
 	if q.backward {
 		query = "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT ?"
+	} else if q.onlySettings {
+		query = fmt.Sprintf("SELECT * FROM records WHERE key BETWEEN ? AND ? AND kind & %d IN (%d, %d, %d) ORDER BY key LIMIT ?",
+			kindBits, roomlog.KindCreated, roomlog.KindTopic, roomlog.KindSet)
 	}
 	rows, err := db.QueryContext(ctx, query, roomID<<roomShift|int64(q.from), roomID<<roomShift|int64(q.to), q.limit)
 	if err != nil {
@@ -170,14 +210,12 @@ func (q pageQuery) run(ctx context.Context, db *sql.DB, roomID int64) (records [
 	defer rows.Close()
 	size := 0
 	for size < q.maxBytes && rows.Next() {
-		r := roomlog.Record{Room: q.room}
-		var key, kind int64
-		if err := rows.Scan(&key, &r.Epoch, &kind, &r.User, &r.ID, &r.Time, &r.Content); err != nil {
-			return nil, false, markUnscannable(err)
+		found, err := scanRow(rows)
+		if err != nil {
+			return nil, false, err
 		}
-		r.Seq = uint64(key & maxSeq)
-		r.Kind, r.Own = decodeKind(kind)
-		if !isIntact(&r, kind) || strings.Contains(r.Content, zeroedText) {
+		r, ok := found.record(q.room)
+		if !ok {
 			return nil, false, &roomlog.GapError{Room: q.room, From: r.Seq, To: r.Seq}
 		}
 		size += len(r.Content)
@@ -202,20 +240,8 @@ func (l *Log) closeAfterRead(partition int) func() {
 func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
 	defer l.closeAfterRead(partition)()
 	err = l.withDB(partition, func(db *sql.DB) error {
-		rooms = nil
-		rows, err := db.QueryContext(ctx, "SELECT name, description, "+firstSeqSQL+" FROM rooms WHERE name > ? ORDER BY name LIMIT ?", after, limit)
+		rooms, err = listRooms(ctx, db, after, limit)
 		if err != nil {
-			return err
-		}
-		defer rows.Close()
-		for rows.Next() {
-			var r roomlog.RoomInfo
-			if err := rows.Scan(&r.Name, &r.Description, &r.First); err != nil {
-				return markUnscannable(err)
-			}
-			rooms = append(rooms, r)
-		}
-		if err := rows.Err(); err != nil {
 			return err
 		}
 		return l.fileOf(partition).addFacts(ctx, db, rooms)
@@ -228,4 +254,35 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 		return err
 	})
 	return rooms, err
+}
+
+// listRooms is Rooms without the settings.
+func listRooms(ctx context.Context, db *sql.DB, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
+	rooms, err = queryRooms(ctx, db, firstSeqSQL, after, limit)
+	if !errors.Is(markDamaged(err), roomlog.ErrDamaged) {
+		return rooms, err
+	}
+	// The damage may be in one room's oldest records, which must not hide the other rooms.
+	rooms, err = queryRooms(ctx, db, "id", after, limit)
+	for i := 0; i < len(rooms) && err == nil; i++ {
+		rooms[i].First, err = oldestSeq(ctx, db, int64(rooms[i].First))
+	}
+	return rooms, err
+}
+
+// queryRooms reads the table of rooms, and sets RoomInfo.First to an SQL expression.
+func queryRooms(ctx context.Context, db *sql.DB, firstSQL, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
+	rows, err := db.QueryContext(ctx, "SELECT name, description, "+firstSQL+" FROM rooms WHERE name > ? ORDER BY name LIMIT ?", after, limit)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var r roomlog.RoomInfo
+		if err := rows.Scan(&r.Name, &r.Description, &r.First); err != nil {
+			return nil, markUnscannable(err)
+		}
+		rooms = append(rooms, r)
+	}
+	return rooms, rows.Err()
 }

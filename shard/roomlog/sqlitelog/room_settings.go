@@ -68,7 +68,7 @@ func (p *partitionFile) addFacts(ctx context.Context, db *sql.DB, rooms []roomlo
 		var room string
 		var fact comms.Fact
 		if err := rows.Scan(&room, &fact.Key, &fact.Value); err != nil {
-			return err
+			return markUnscannable(err)
 		}
 		for i < len(rooms) && rooms[i].Name < room {
 			i++
@@ -78,4 +78,18 @@ func (p *partitionFile) addFacts(ctx context.Context, db *sql.DB, rooms []roomlo
 		}
 	}
 	return rows.Err()
+}
+
+// checkFactsReadable returns an error if the table of settings may have lost rows.
+func (p *partitionFile) checkFactsReadable(ctx context.Context, db *sql.DB) error {
+	if has, err := p.hasFacts(ctx, db); err != nil || !has {
+		return err
+	}
+	var unreadable int
+	const query = "SELECT count(*) FILTER (WHERE typeof(room) || typeof(key) || typeof(value) <> 'integertexttext' " +
+		"OR instr(CAST(key || value AS BLOB), x'00')) FROM facts"
+	if err := db.QueryRowContext(ctx, query).Scan(&unreadable); err != nil || unreadable == 0 {
+		return err
+	}
+	return roomlog.ErrDamaged
 }

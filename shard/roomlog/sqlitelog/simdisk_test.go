@@ -27,6 +27,7 @@ type recorder struct {
 	dir        string
 	events     []event
 	writeError int32              // if not 0, writes fail with this SQLite error code
+	syncError  int32              // if not 0, syncs fail with this SQLite error code
 	syncDelay  time.Duration      // delay of the next sync of a database
 	open       map[uintptr]string // file names, by SQLite file pointer
 	callbacks  []any              // keeps the callbacks given to SQLite alive
@@ -52,6 +53,7 @@ const (
 	synced
 	deleted // with a sync of the directory
 	removed // without a sync of the directory
+	dropped // a failed sync, after which Linux never writes the file's pending changes
 	marked
 )
 
@@ -189,6 +191,10 @@ func (r *recorder) wrapMethods(tls *libc.TLS, table uintptr) uintptr {
 		time.Sleep(r.delay(file))
 		r.mu.Lock()
 		defer r.mu.Unlock()
+		if r.syncError != 0 && r.open[file] != "" {
+			r.add(event{kind: dropped, name: r.open[file]})
+			return r.syncError
+		}
 		code := sync(tls, file, flags)
 		if code == sqlite3.SQLITE_OK {
 			r.add(event{kind: synced, name: r.open[file], full: flags&0xf == sqlite3.SQLITE_SYNC_FULL})
@@ -224,7 +230,7 @@ func (r *recorder) stop() []event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	events := r.events
-	r.dir, r.events, r.writeError = "", nil, 0
+	r.dir, r.events, r.writeError, r.syncError = "", nil, 0, 0
 	return events
 }
 
@@ -260,6 +266,8 @@ func (d *disk) apply(e event) {
 		if strings.Contains(e.name, "-") { // SQLite syncs the directory along with a WAL or journal
 			d.syncNames()
 		}
+	case dropped:
+		f.pending = nil
 	case removed, deleted:
 		delete(d.names, e.name)
 		d.changed, d.inodes = append(d.changed, e), append(d.inodes, nil)

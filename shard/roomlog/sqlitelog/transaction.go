@@ -39,9 +39,12 @@ func (c pooledTx) rollback() bool { return c.exec("ROLLBACK") == nil }
 // on disk when it returns. On error, outcomeKnown reports whether it is certain that nothing was committed.
 func (p *partitionFile) appendTx(synced bool, f func(w *writer) error) (outcomeKnown bool, err error) {
 	outcomeKnown = true
-	err = p.withDB(func(*sql.DB) error {
+	err = p.withDB(func(db *sql.DB) error {
 		p.writeMu.Lock()
 		defer p.writeMu.Unlock()
+		if err := p.endDoubt(db); err != nil {
+			return err
+		}
 		w, err := p.ensureWriter()
 		if err != nil {
 			return err
@@ -59,6 +62,9 @@ func (p *partitionFile) ownerTx(synced bool, f func(ctx context.Context, c *sql.
 	err = p.withDB(func(db *sql.DB) error {
 		p.writeMu.Lock()
 		defer p.writeMu.Unlock()
+		if err := p.endDoubt(db); err != nil {
+			return err
+		}
 		ctx := context.Background()
 		var conn *sql.Conn
 		err := retryBusy(func() (err error) { conn, err = db.Conn(ctx); return err })
@@ -93,6 +99,9 @@ func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (outco
 		return true, p.blockedError(&p.writeBlocker)
 	}
 	p.writeBlocker.clear()
+	if err == nil {
+		p.countCommit()
+	}
 	return outcomeKnown, err
 }
 
@@ -114,12 +123,12 @@ func (p *partitionFile) beginAndCommit(t transaction, synced bool, f func() erro
 		return true, err
 	}
 	if err := t.commit(); err != nil {
+		p.noteFailedSync(err)
 		// Nothing was stored if the transaction was still open and is rolled back now. The same holds if its pages
 		// could not be written to the write-ahead log: SQLite has then rolled it back, and ignores a transaction that
 		// is incomplete in that log. After other errors, such as a failed sync, the outcome is unknown.
 		return t.rollback() || isWriteFailure(err), fmt.Errorf("commit: %w", err)
 	}
-	p.countCommit()
 	return true, nil
 }
 
@@ -138,6 +147,9 @@ func isWriteFailure(err error) bool {
 	var e interface{ Code() int }
 	return isFull(err) || errors.As(err, &e) && e.Code() == sqlite3.SQLITE_IOERR_WRITE
 }
+
+// isSyncFailure reports whether data that SQLite has written may not have reached the disk.
+func isSyncFailure(err error) bool { return hasCode(err, sqlite3.SQLITE_IOERR) && !isWriteFailure(err) }
 
 // isUnexpectedSQLiteError reports whether err is an SQLite error other than a held lock or a full disk.
 func isUnexpectedSQLiteError(err error) bool {

@@ -140,7 +140,7 @@ func IsUsed(ctx context.Context, log roomlog.Log, partitions int) bool {
 // restore of an older export.
 func (c Contents) IsContainedIn(ctx context.Context, log roomlog.Log) bool {
 	for room, end := range c.ends {
-		page, err := log.Read(ctx, end.partition, room, end.Seq, 1, pageBytes)
+		page, err := log.Read(roomlog.Strictly(ctx), end.partition, room, end.Seq, 1, pageBytes)
 		if err != nil || len(page) == 0 {
 			return false
 		}

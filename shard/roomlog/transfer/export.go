@@ -40,6 +40,10 @@ type Options struct {
 	// VerifyInterval makes ExportFiles read each file that the backup already has only once in this time. If it is
 	// zero, ExportFiles reads all files.
 	VerifyInterval time.Duration
+
+	DryRun bool // ImportFiles and CheckFiles only report
+
+	isPartial bool // a FileReport may have missed losses
 }
 
 // ErrNoSpace means that the destination of an export is too full.
@@ -84,6 +88,7 @@ func newExporter(log roomlog.Log, w io.Writer, opts Options) *exporter {
 // *IncompleteError.
 func Export(ctx context.Context, log roomlog.Log, w io.Writer, opts Options) (Summary, error) {
 	opts.applyDefaults()
+	ctx = roomlog.Strictly(ctx)
 	e := newExporter(log, w, opts)
 	if err := e.writeHeader(ctx); err != nil {
 		return Summary{}, err
@@ -94,6 +99,7 @@ func Export(ctx context.Context, log roomlog.Log, w io.Writer, opts Options) (Su
 // ExportFile is like Export, but writes to path. It resumes an interrupted export to the same path.
 func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options) (s Summary, err error) {
 	opts.applyDefaults()
+	ctx = roomlog.Strictly(ctx)
 	var f *os.File
 	err = opts.AccessFile(path, func() error {
 		f, err = openPartialFile(path, len(opts.Skip) > 0)
@@ -185,7 +191,7 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 			if s.rooms[line.In] == nil {
 				return bad(fmt.Errorf("line %d has a record of a room that the file has not declared", in.n))
 			}
-			if isStandIn(line.record()) { // Read the partition again, to report its gaps.
+			if line.record().IsStandIn() { // Read the partition again, to report its gaps.
 				return from, e.truncate(f, keep)
 			}
 			s.addRecord(line.record())
@@ -339,6 +345,9 @@ func (e *exporter) writePartition(ctx context.Context, p int) error {
 		return err
 	}
 	for _, c := range all {
+		if err := e.correctSettings(ctx, p, c); err != nil {
+			return err
+		}
 		c.salvage = &salvage{report: report}
 		if c.info.First > 0 {
 			c.salvage.facts = maps.Clone(c.info.Facts)
@@ -373,4 +382,22 @@ func (e *exporter) writePartition(ctx context.Context, p int) error {
 		return err
 	}
 	return e.w.Flush()
+}
+
+// correctSettings makes a room's intact records prevail over its stored topic and settings.
+func (e *exporter) correctSettings(ctx context.Context, partition int, c *roomReader) error {
+	checker, needsCheck := e.log.(roomlog.SettingsChecker)
+	if !needsCheck || c.lacksEnd {
+		return nil
+	}
+	var corrections roomlog.Corrections
+	err := retryRefused(ctx, func() (err error) {
+		corrections, err = checker.CheckSettings(ctx, partition, c.info.Name)
+		return err
+	})
+	if !corrections.IsEmpty() {
+		e.opts.Note("warning: the stored topic or settings of room %s are damaged; the export has those of its records", c.info.Name)
+		corrections.Apply(&c.info)
+	}
+	return unlessUnreadable(err) // Reading the room reports its damage.
 }

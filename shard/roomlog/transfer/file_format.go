@@ -205,3 +205,9 @@ func validIdentity(identity string) bool {
 func (l *recordLine) record() *roomlog.Record {
 	return &roomlog.Record{Room: l.In, Seq: l.Seq, Epoch: l.Epoch, Kind: l.Kind, Own: l.Own, User: l.User, ID: l.ID, Time: l.Time, Content: l.Content}
 }
+
+// creation returns the record that creates the room.
+func (l *roomLine) creation() roomlog.Record {
+	topic := cmp.Or(l.FirstDescription, &l.Description)
+	return roomlog.Record{Room: l.Room, Kind: roomlog.KindCreated, User: l.Creator, Time: l.Created, Content: *topic}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"positivity-exchange/comms/server/filestore"
@@ -17,11 +18,16 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 	opts.applyDefaults()
 	report := FileReport{Used: map[filestore.Key]bool{}}
 	cluster, now := roomlog.Files(log), time.Now()
+	var placement filestore.Placement
+	if tiered := roomlog.Tiered(log); tiered != nil {
+		placement, _, _ = tiered.Embedded.Placement(ctx) // Reading the files reports an error.
+	}
 	err := report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error {
 		report.Used[a.Key] = true
 		verified, isSaved := storedAt(ctx, backup, a)
 		_, isInCluster := storedAt(ctx, cluster, a)
-		if isSaved && isInCluster && !isDue(a.Key, verified, now, opts.VerifyInterval) {
+		isSuspect := slices.Contains(placement.Lost, a.Key.ID())
+		if isSaved && isInCluster && !isSuspect && !isDue(a.Key, verified, now, opts.VerifyInterval) {
 			report.count(a)
 			return nil
 		}
@@ -53,7 +59,7 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 		return report.addLoss(ctx, log, FileFault{a, fault})
 	})
 	if err == nil {
-		report.forgetRecovered(ctx, log, opts) //nolint:errcheck // a backup must succeed on storage that rejects writes
+		report.recordLosses(ctx, log, opts) //nolint:errcheck // a backup must succeed on storage that rejects writes
 	}
 	if err != nil || len(opts.Skip) == 0 && len(report.Unchecked) == 0 {
 		return report, err
@@ -117,12 +123,16 @@ func ImportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 		if backupFault := verify(ctx, backup, a); backupFault != nil {
 			return report.addLoss(ctx, log, FileFault{a, backupFault})
 		}
+		report.Restored = append(report.Restored, FileFault{a, fault})
+		if opts.DryRun {
+			return nil
+		}
 		return report.store(ctx, cluster, backup, a, fault)
 	})
 	if err != nil {
 		return report, err
 	}
-	return report, report.forgetRecovered(ctx, log, opts)
+	return report, report.recordLosses(ctx, log, opts)
 }
 
 // store copies a file that is intact in src. fault is what is wrong with the copy in dst, if anything.

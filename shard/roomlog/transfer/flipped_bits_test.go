@@ -68,11 +68,14 @@ func TestFlippedBitsAreNeitherReadNorExported(t *testing.T) {
 		}
 		for line := range bytes.Lines(export.Bytes()) {
 			var r recordLine
-			if json.Unmarshal(line, &r) == nil && r.In != "" && !isStandIn(r.record()) {
+			if json.Unmarshal(line, &r) == nil && r.In != "" && !r.record().IsStandIn() {
 				got = append(got, *r.record())
 			}
 		}
 		for _, r := range got {
+			if r.IsDamaged() && r.Content == roomlog.LostText {
+				continue
+			}
 			if r.Seq > messages || r != stored[r.Seq] {
 				t.Fatalf("%s: got %+v", flip, r)
 			}

@@ -126,10 +126,7 @@ func (i *importer) importRoom(ctx context.Context, line *roomLine) error {
 		return nil
 	}
 	// Set the room's current topic and settings immediately. The records that originally set them follow.
-	creation := roomlog.Record{Room: line.Room, Kind: roomlog.KindCreated, User: line.Creator, Time: line.Created, Content: line.Description}
-	if line.FirstDescription != nil {
-		creation.Content = *line.FirstDescription
-	}
+	creation := line.creation()
 	err := i.addToBatch(ctx, line.Epoch, creation)
 	if err == nil && creation.Content != line.Description {
 		err = i.addToBatch(ctx, line.Epoch, roomlog.Record{Room: line.Room, Kind: roomlog.KindTopic, Content: line.Description})

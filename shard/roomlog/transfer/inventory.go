@@ -49,6 +49,7 @@ type FileReport struct {
 	Repaired          int         // damaged files in the destination that were replaced
 	Lost              []FileFault // files of which neither side has an intact copy, with the fault of the source
 	Accepted          []FileFault // like Lost, but the operator has accepted their loss
+	Restored          []FileFault // files that ImportFiles has restored, with their former fault
 	OnlyInBackup      []FileFault // files that are intact in the backup, but not in the cluster
 	Omitted           []FileFault // files for which the backup has no space
 	Unchecked         []error     // why rooms could not be read to their end
@@ -77,27 +78,35 @@ const (
 // CheckFiles compares the log's files with its messages. The log may be in use. It fails if the bucket is unavailable.
 func CheckFiles(ctx context.Context, log roomlog.Log, opts Options, depth Depth) (report FileReport, err error) {
 	err = report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error { return report.check(ctx, log, a, depth) })
-	if err == nil && depth == CheckContent {
-		err = report.forgetRecovered(ctx, log, opts)
+	if err == nil && (depth == CheckContent || len(report.Lost) > 0) {
+		opts.isPartial = depth != CheckContent
+		err = report.recordLosses(ctx, log, opts)
 	}
 	return report, err
 }
 
-// forgetRecovered ends the accepted losses of the files that are intact again. The report must cover all files.
-func (r *FileReport) forgetRecovered(ctx context.Context, log roomlog.Log, opts Options) error {
+// recordLosses stores the files that the cluster lacks, which the nodes report as a fault. If the report covers all files,
+// it also ends the losses, accepted or not, of those that are intact again.
+func (r *FileReport) recordLosses(ctx context.Context, log roomlog.Log, opts Options) error {
 	tiered := roomlog.Tiered(log)
-	if tiered == nil || len(r.Unchecked)+len(opts.Skip) > 0 {
+	if tiered == nil || opts.DryRun {
 		return nil
 	}
+	isComplete := len(r.Unchecked)+len(opts.Skip) == 0 && !opts.isPartial
 	isLost := map[string]bool{}
 	for _, f := range slices.Concat(r.Lost, r.Accepted, r.OnlyInBackup, r.Omitted) {
 		isLost[f.Key.ID()] = true
 	}
-	isRecovered := func(id string) bool { return !isLost[strings.TrimSuffix(id, unreadableSuffix)] }
-	if p, _, err := tiered.Embedded.Placement(ctx); err != nil || !slices.ContainsFunc(p.Accepted, isRecovered) {
-		return err
-	}
-	return tiered.Amend(ctx, func(p *filestore.Placement) { p.Accepted = slices.DeleteFunc(p.Accepted, isRecovered) })
+	isRecovered := func(id string) bool { return isComplete && !isLost[strings.TrimSuffix(id, unreadableSuffix)] }
+	return tiered.AmendLosses(ctx, func(p *filestore.Placement) {
+		p.Accepted, p.Lost = slices.DeleteFunc(p.Accepted, isRecovered), slices.DeleteFunc(p.Lost, isRecovered)
+		for _, f := range r.Restored {
+			p.Lost = slices.DeleteFunc(p.Lost, func(id string) bool { return id == f.Key.ID() })
+		}
+		for _, f := range slices.Concat(r.Lost, r.OnlyInBackup) {
+			p.AddLost(f.Key)
+		}
+	})
 }
 
 // IsStillLost reports whether CheckFiles would list a file in Lost again.
@@ -163,7 +172,7 @@ func AcceptLosses(ctx context.Context, log roomlog.Log, report FileReport) error
 		ids = append(ids, uncheckedID)
 	}
 	slices.Sort(ids)
-	return roomlog.Tiered(log).Amend(ctx, func(p *filestore.Placement) { p.Accepted = ids })
+	return roomlog.Tiered(log).Amend(ctx, func(p *filestore.Placement) { p.Accepted, p.Lost = ids, nil })
 }
 
 // eachAttachment calls visit for each message with a file. It records unreadable rooms in r.Unchecked, and continues.

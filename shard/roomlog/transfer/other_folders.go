@@ -70,7 +70,7 @@ func (r *FileReport) RecoverFrom(ctx context.Context, log roomlog.Log, names []s
 		}
 		*faults = left
 	}
-	return r.forgetRecovered(ctx, log, Options{})
+	return r.recordLosses(ctx, log, Options{})
 }
 
 // recoverFile copies a file from the first folder that has it intact. Otherwise it returns why the file is still lost.

@@ -274,6 +274,7 @@ func walkInExportOrder(ctx context.Context, log roomlog.Log, partition int, all 
 
 // hashPartition reads a partition and hashes it.
 func hashPartition(ctx context.Context, log roomlog.Log, partition int) (endLine, error) {
+	ctx = roomlog.Strictly(ctx)
 	all, err := consistentReadersOf(ctx, log, partition)
 	if err != nil {
 		return endLine{}, err

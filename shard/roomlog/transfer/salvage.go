@@ -22,9 +22,6 @@ func (e *IncompleteError) Error() string {
 	return "the export is incomplete: " + strings.Join(e.Losses, "; ")
 }
 
-// lostText is the text of the message that stands in for a lost record. A room's numbering cannot have gaps.
-const lostText = "(this message was lost, because storage was damaged)"
-
 const (
 	// maxGap limits the size of a gap. A larger one means that a sequence number is itself damaged.
 	maxGap = 1 << 24
@@ -64,7 +61,7 @@ func (c *roomReader) fillSalvaging(ctx context.Context, log roomlog.Log, partiti
 		}
 	}
 	for ; c.next <= s.gap.To && len(c.page) < pageRecords; c.next++ {
-		c.page = append(c.page, c.standIn(c.next, roomlog.KindMessage, lostText))
+		c.page = append(c.page, c.standIn(c.next, roomlog.KindMessage, roomlog.LostText))
 	}
 	c.hideText(c.page)
 	for i := range c.page {
@@ -109,17 +106,13 @@ func (s *salvage) reportGap() {
 	}
 }
 
-// standIn returns a record by px. It has the time and epoch of its predecessor, because both must not decrease.
+// standIn returns a record by px that follows the previous one.
 func (c *roomReader) standIn(seq uint64, kind roomlog.Kind, content string) roomlog.Record {
 	previous := c.salvage.previous
-	return roomlog.Record{
-		Room: c.info.Name, Seq: seq, Epoch: max(previous.Epoch, 1), Kind: kind, Own: true,
-		User: comms.NoticeUser, ID: fmt.Sprint("lost-", seq), Time: max(previous.Time, c.creation.Time), Content: content,
-	}
-}
-
-func isStandIn(r *roomlog.Record) bool {
-	return r.User == comms.NoticeUser && r.ID == fmt.Sprint("lost-", r.Seq)
+	previous.Room, previous.Time = c.info.Name, max(previous.Time, c.creation.Time)
+	r := roomlog.StandIn(seq, &previous)
+	r.Kind, r.Content = kind, content
+	return r
 }
 
 func (s *salvage) observe(r *roomlog.Record) {

@@ -70,7 +70,7 @@ func restoreDamaged(t *testing.T, log roomlog.Log) (losses []string, replaced []
 	importFile(t, path, restored)
 	for r, err := range roomlog.EachRecord(t.Context(), restored, partitionOf(damagedRoom), damagedRoom, 1) {
 		check(t, err)
-		if r.Content == lostText {
+		if r.Content == roomlog.LostText {
 			replaced = append(replaced, r.Seq)
 		}
 	}
@@ -153,7 +153,7 @@ func TestGapsAreFaultsAndAreNamedByExports(t *testing.T) {
 	} {
 		for backend, open := range backends {
 			t.Run(backend+"/"+name, func(t *testing.T) {
-				ctx, p, log := t.Context(), partitionOf(damagedRoom), open(t, name, c.lost)
+				ctx, p, log := roomlog.Strictly(t.Context()), partitionOf(damagedRoom), open(t, name, c.lost)
 				for how, read := range map[string]func() ([]roomlog.Record, error){
 					"across":        func() ([]roomlog.Record, error) { return log.Read(ctx, p, damagedRoom, 1, 1000, 1<<20) },
 					"from":          func() ([]roomlog.Record, error) { return log.Read(ctx, p, damagedRoom, c.lost[0], 1, 1) },

@@ -13,11 +13,11 @@ import (
 	"positivity-exchange/cmd/internal/machine"
 )
 
-// checkNoForeignFile returns an error if the backup would replace or delete a file that no backup has written.
+// checkNoForeignFile returns an error if the backup would replace a file that no backup has written.
 func (b *backup) checkNoForeignFile() error {
 	var foreign []string
 	hasBackups := false
-	for _, export := range b.exports(weekdayExports, incompleteExport, newExport, newExport+".part") {
+	for _, export := range b.exports("rooms-???.jsonl", "rooms-???"+firstSuffix, incompleteExport, newExport, newExport+".part") {
 		isOwn := startsLikeExport(b.path(export.Name())) || exists(b.path(export.Name()+secretSuffix))
 		if !isOwn {
 			foreign = append(foreign, export.Name())

@@ -135,7 +135,7 @@ func (c *converter) scan(ctx context.Context, room importedRoom) error {
 		return err
 	}
 	s, isTarget := &c.room.stored, room.name == c.room.name
-	for r, err := range roomlog.EachRecord(ctx, c.cluster.log, membership.Partition(room.name), room.name, 1) {
+	for r, err := range roomlog.EachRecord(roomlog.Strictly(ctx), c.cluster.log, membership.Partition(room.name), room.name, 1) {
 		if err != nil {
 			return err
 		}

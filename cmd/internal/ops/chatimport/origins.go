@@ -75,7 +75,7 @@ func readCluster(ctx context.Context, log roomlog.Log) (*cluster, error) {
 		c.accounts.SetDefaultFileLimit(accounts.DefaultFileLimit)
 	}
 	c.accountsHead = c.accounts.LastApplied().Seq
-	for r, err := range roomlog.EachRecord(ctx, log, partition, accounts.Room, 1) {
+	for r, err := range roomlog.EachRecord(roomlog.Strictly(ctx), log, partition, accounts.Room, 1) {
 		if errors.Is(err, roomlog.ErrNoRoom) {
 			break
 		}

@@ -204,7 +204,7 @@ func (i *Import) eachStoredAgain(ctx context.Context, room string, visit func(ac
 	partition := membership.Partition(room)
 	defer i.cluster.log.CloseIdle(partition)
 	lineBreak := func(string) string { return "\n" }
-	for r, err := range roomlog.EachRecord(ctx, i.cluster.log, partition, room, 1) {
+	for r, err := range roomlog.EachRecord(roomlog.Strictly(ctx), i.cluster.log, partition, room, 1) {
 		if err != nil {
 			return err
 		}
