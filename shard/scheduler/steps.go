@@ -71,7 +71,7 @@ func (s *Scheduler) ReadNote(ctx context.Context, user string, entry schedule.En
 	if err != nil {
 		return "", err
 	}
-	note, err := stored.Record(ctx, s.opts.Log, entry.Notes, entry.Seq)
+	note, err := stored.Record(roomlog.Strictly(ctx), s.opts.Log, entry.Notes, entry.Seq) // A damaged note waits for its repair.
 	isOwnNote := slices.Equal(notes.GroupMembers(), []string{user}) && note.User == user && note.Time == entry.NoteTime
 	switch {
 	case err != nil:

@@ -182,7 +182,7 @@ func TestOnlyAnExportWithItsFilesIsABackup(t *testing.T) {
 		args     []string
 		isBackup bool
 	}{
-		{[]string{"-"}, false},
+		{[]string{"--files", "off", "-"}, false},
 		{[]string{"--files", "off", export + ".first"}, false},
 		{[]string{filepath.Join(s.data, "rooms.jsonl")}, false},
 		{[]string{export}, true},

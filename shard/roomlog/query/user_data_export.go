@@ -88,7 +88,7 @@ func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string
 		}
 		_, hasFile := r.FileKey()
 		isSetting := comms.IsPersonal(s.Next.Room) && !hasFile // A file in a personal room is a profile picture.
-		if r.User == user && !r.IsDeleted() && !isSetting {
+		if r.Header().User == user && !r.IsDeleted() && !isSetting {
 			s.Room, s.Records = s.Next.Room, append(s.Records, withoutQuote(*r))
 			size += len(r.Content)
 		}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"positivity-exchange/cmd/internal/machine"
 )
@@ -16,16 +17,16 @@ import (
 // checkNoForeignFile returns an error if the backup would replace a file that no backup has written.
 func (b *backup) checkNoForeignFile() error {
 	var foreign []string
-	hasBackups := false
-	for _, export := range b.exports("rooms-???.jsonl", "rooms-???"+firstSuffix, incompleteExport, newExport, newExport+".part") {
-		isOwn := startsLikeExport(b.path(export.Name())) || exists(b.path(export.Name()+secretSuffix))
-		if !isOwn {
-			foreign = append(foreign, export.Name())
+	today := "rooms-" + time.Now().Format("Mon")
+	for _, name := range []string{today + ".jsonl", today + firstSuffix, incompleteExport, newExport, newExport + ".part"} {
+		if exists(b.path(name)) && !startsLikeExport(b.path(name)) && !exists(b.path(name+secretSuffix)) {
+			foreign = append(foreign, name)
 		}
-		hasBackups = hasBackups || isOwn
 	}
+	hasBackups := len(b.exports(weekdayExports, incompleteExport)) > 0
 	for _, name := range []string{"px.conf", machine.FileName, unusedFiles} {
-		if !hasBackups && (name != "px.conf" || b.Config != nil) && exists(b.path(name)) && !b.isOwnSecret() {
+		isReplaced := name != "px.conf" || b.Config != nil
+		if isReplaced && !hasBackups && exists(b.path(name)) && !b.isOwnSecret() {
 			foreign = append(foreign, name)
 		}
 	}
