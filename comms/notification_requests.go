@@ -32,6 +32,9 @@ type FindUnread struct {
 	After uint64 `json:"after,omitempty"` // the sequence number after which to search
 	Since int64  `json:"since,omitempty"` // earlier messages are omitted; Unix milliseconds
 	Tag   string `json:"tag,omitempty"`
+
+	// Settings has the values of the user's PersonalRoom that matter for Room. Without them, the shard reads them from storage.
+	Settings map[string]string `json:"settings,omitempty"`
 }
 
 // CommandType implements Command.

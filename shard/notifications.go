@@ -40,12 +40,11 @@ func (p *partition) noticeRecord(rec *roomlog.Record) {
 		return
 	}
 	user := comms.RoomPeople(rec.Room)[0]
-	switch fact, _ := rec.Fact(); {
-	case fact.Key == comms.FactPause, fact.Key == comms.FactQuiet:
+	fact, _ := rec.Fact()
+	s.checker.SettingChanged(user, fact)
+	if fact.Key == comms.FactPause || fact.Key == comms.FactQuiet {
 		// The former setting is gone, and the messages that it has silenced must not notify now.
 		p.recordUserActive(user, rec.Time)
-	case notify.AddsRoom(fact):
-		s.checker.RoomsAdded(user)
 	}
 }
 
@@ -95,12 +94,15 @@ func (s *Server) findUnread(ctx context.Context, c comms.FindUnread) (found comm
 	if !(*notifyHooks)(s).MayRead(&facts, c.User) {
 		return comms.RoomUnread{Room: c.Room, To: head.at.Seq, Head: head.at.Seq}, nil
 	}
-	personal, err := stored.Facts(ctx, s.opts.Log, comms.PersonalRoom(c.User))
-	if err != nil {
-		return found, err
+	if len(c.Settings) == 0 {
+		personal, err := stored.Facts(ctx, s.opts.Log, comms.PersonalRoom(c.User))
+		if err != nil {
+			return found, err
+		}
+		c.Settings = personal.Set
 	}
 	searched := notify.Room{Room: p.indexedRoom(c.Room, head), IsDirect: facts.IsDirect(), IsPrivateServer: s.opts.Accounts.Private()}
-	if found, err = notify.Find(ctx, searched, c, personal.Set); err != nil || len(found.Items) == 0 {
+	if found, err = notify.Find(ctx, searched, c); err != nil || len(found.Items) == 0 {
 		return found, err
 	}
 	// A notification can contain a message's text.

@@ -2,6 +2,7 @@ package shard
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -111,5 +112,32 @@ func TestEditThatAddsAMentionPushes(t *testing.T) {
 		edit := comms.ChangeOf(seq, "@bob look")
 		rig.must(loginAccount(t, rig.addr, "ada"), comms.SetFact{Room: room, Key: edit.Key, Value: edit.Value})
 		rig.expect(want)
+	}
+}
+
+func TestUserWithVeryManySettingsIsNotified(t *testing.T) {
+	t.Parallel()
+	rig := newPushRig(t)
+	rig.set(attention.FactKeywords, `["outage"]`)
+	bob := loginAccount(t, rig.addr, "bob")
+	for i := range 500 { // They do not fit into a request.
+		key := fmt.Sprint(comms.FactJoined, "a-room-with-a-rather-long-name-", i)
+		rig.must(bob, comms.SetFact{Room: comms.PersonalRoom("bob"), Key: key, Value: "2:0"})
+	}
+	rig.send("ada", "go", "an outage")
+	rig.expect("ada in #go: an outage")
+}
+
+func TestChangedSettingsApplyToTheNextMessage(t *testing.T) {
+	t.Parallel()
+	rig := newPushRig(t)
+	rig.expect("")
+	rig.awaitProgress("bob+cy")
+	for _, word := range []string{"outage", "release"} {
+		rig.set(attention.FactKeywords, `["`+word+`"]`)
+		rig.send("ada", "go", word)
+		if got, want := awaitPush(t, rig.notifications), "ada in #go: "+word; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

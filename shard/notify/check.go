@@ -3,7 +3,9 @@ package notify
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -37,8 +39,8 @@ type check struct {
 	*Checker
 	recipient *recipient
 
-	outlets   []Outlet // all of the user's
 	account   account
+	isCached  bool // account was read by an earlier check
 	silence   dnd.Settings
 	isClaimed bool
 	activeAt  int64 // set by claim
@@ -66,13 +68,11 @@ func (k *check) read(ctx context.Context) {
 	r := k.recipient
 	reading, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	personal, err := stored.Facts(reading, k.opts.Log, comms.PersonalRoom(r.user))
-	if err != nil {
+	if err := k.loadAccount(reading); err != nil {
 		k.fail(err)
 		return
 	}
-	facts := personal.Set
-	k.outlets, k.account = k.opts.Outlets(r.user), parseAccount(facts)
+	facts := k.account.facts
 	k.silence = dnd.Parse(facts[comms.FactPause], facts[comms.FactQuiet], facts[comms.FactTimeZone])
 	r.progress = r.progress.with(parseProgress(facts[roomlog.FactNotified+r.outlet]))
 	k.fail(k.readReminders(reading))
@@ -84,6 +84,43 @@ func (k *check) read(ctx context.Context) {
 		e.isHandled = len(e.notices) == 0
 		k.examined = append(k.examined, e)
 	}
+	if errors.Is(k.err, errOutdated) {
+		k.examined, k.reminders, k.err, k.againAt = nil, nil, nil, time.Now()
+	}
+}
+
+// errOutdated means that a check has used settings that have changed, and must start again.
+var errOutdated = errors.New("the user's settings have changed")
+
+// loadAccount sets k.account, from the recipient's copy if no change is known.
+func (k *check) loadAccount(ctx context.Context) error {
+	r := k.recipient
+	k.isCached = k.setAccountCurrent(true)
+	if !k.isCached {
+		facts, err := k.readFacts(ctx)
+		if err != nil {
+			k.setAccountCurrent(false)
+			return err
+		}
+		r.account = parseAccount(facts)
+	}
+	k.account = r.account
+	return nil
+}
+
+func (k *check) setAccountCurrent(is bool) (was bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	was, k.recipient.isAccountCurrent = k.recipient.isAccountCurrent, is
+	return was
+}
+
+// readFacts returns the values of the user's personal room, without the drafts.
+func (k *check) readFacts(ctx context.Context) (map[string]string, error) {
+	personal, err := stored.Facts(ctx, k.opts.Log, comms.PersonalRoom(k.recipient.user))
+	facts := maps.Clone(personal.Set)
+	delete(facts, comms.FactVisit)
+	return facts, err
 }
 
 // examine finds the notices in a room, and advances e.seq to the room's end.
@@ -102,14 +139,16 @@ func (k *check) examine(ctx context.Context, e *examination) error {
 	if err != nil || !hasNews && !mayBeCut {
 		return err
 	}
+	request := comms.FindUnread{User: k.recipient.user, Room: name, Since: since, Settings: k.account.settingsFor(name)}
 	for {
+		request.After = e.seq
 		var page comms.RoomUnread
 		err := k.unlessFailing(e.room, func() (err error) {
 			owner := func() string {
 				shard, _ := k.opts.Gossip.Table().Owner(membership.Partition(name))
 				return shard.Client
 			}
-			page, err = k.opts.Nodes.FindUnread(ctx, owner, comms.FindUnread{User: k.recipient.user, Room: name, After: e.seq, Since: since})
+			page, err = k.opts.Nodes.FindUnread(ctx, owner, request)
 			return err
 		})
 		if err == nil && len(page.Items) > 0 {
@@ -163,6 +202,16 @@ func (k *check) claim(ctx context.Context) (err error) {
 	if k.activeAt, err = k.shard.Claim(ctx, k.recipient.user); err != nil {
 		return fmt.Errorf("acquire the personal room: %w", err)
 	}
+	if k.isCached { // The personal room may have had another owner.
+		facts, err := k.readFacts(ctx)
+		if err != nil {
+			return err
+		}
+		if !maps.Equal(facts, k.account.facts) {
+			k.setAccountCurrent(false)
+			return errOutdated
+		}
+	}
 	// The recipient or an author may just have been blocked.
 	if err := query.ReadAccounts(ctx, k.opts.Log, membership.Partition(accounts.Room), k.opts.Accounts); err != nil {
 		return fmt.Errorf("read accounts: %w", err)
@@ -200,8 +249,8 @@ func (k *check) send(ctx context.Context) {
 		return
 	}
 	now := time.Now()
-	k.outlets = k.opts.Outlets(k.recipient.user) // claim has read the accounts again.
-	at := slices.IndexFunc(k.outlets, func(o Outlet) bool { return o.ID == k.recipient.outlet })
+	outlets := k.opts.Outlets(k.recipient.user) // claim has read the accounts again.
+	at := slices.IndexFunc(outlets, func(o Outlet) bool { return o.ID == k.recipient.outlet })
 	if at < 0 { // The recipient is about to be removed, unless the outlet returns.
 		k.againAt = now.Add(tick)
 		return
@@ -214,14 +263,14 @@ func (k *check) send(ctx context.Context) {
 	for _, r := range k.reminders {
 		notices = append(notices, r.Notice)
 	}
-	if k.againAt = postponement(messages, k.outlets[at].Delay, now); k.againAt.IsZero() {
+	if k.againAt = postponement(messages, outlets[at].Delay, now); k.againAt.IsZero() {
 		notices = append(notices, messages...)
 	}
 	if len(notices) == 0 {
 		return
 	}
 	slices.SortStableFunc(notices, func(a, b Notice) int { return cmp.Compare(a.Time, b.Time) })
-	k.result = new(k.outlets[at].Send(ctx, notices))
+	k.result = new(outlets[at].Send(ctx, notices))
 	if k.result.Retry {
 		return
 	}
@@ -278,7 +327,7 @@ func (k *check) save(ctx context.Context) {
 		}
 		old := parseProgress(value)
 		old.dropExpired(time.Now())
-		if len(old) == 0 && !slices.ContainsFunc(k.outlets, func(o Outlet) bool { return o.ID == id }) {
+		if len(old) == 0 && !slices.ContainsFunc(k.opts.Outlets(r.user), func(o Outlet) bool { return o.ID == id }) {
 			k.fail(k.shard.Store(ctx, r.user, comms.Fact{Key: key}))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
@@ -89,15 +90,17 @@ type recipient struct {
 	partition    int
 
 	// The Checker's mu guards these fields.
-	delay      time.Duration
-	rooms      map[*watchedRoom]position
-	dueAt      time.Time // of the next check; zero if none is needed
-	heldUntil  time.Time // after a failure of the Outlet, no check is due earlier
-	failure    string    // of the last attempt to send
-	isChecking bool
-	isRemoved  bool
+	delay            time.Duration
+	rooms            map[*watchedRoom]position
+	dueAt            time.Time // of the next check; zero if none is needed
+	heldUntil        time.Time // after a failure of the Outlet, no check is due earlier
+	failure          string    // of the last attempt to send
+	isChecking       bool
+	isRemoved        bool
+	isAccountCurrent bool // as far as this shard knows
 
 	// Only the running check uses the remaining fields.
+	account      account   // spares most checks a read, which may have to open a partition's file
 	progress     progress  // includes what could not be stored
 	isUnsaved    bool      // progress has yet to be stored
 	failingSince time.Time // zero unless the last check has failed
@@ -138,12 +141,15 @@ func (c *Checker) OwnerChanged(partition int) {
 	c.isOutdated, c.reopened[partition] = true, true
 }
 
-// RoomsAdded tells the Checker that a user may be in more rooms than before.
-func (c *Checker) RoomsAdded(user string) {
+// SettingChanged tells the Checker that a user's personal room has stored a fact.
+func (c *Checker) SettingChanged(user string, fact comms.Fact) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, r := range c.recipients[user] {
-		c.scheduleForNews(r, time.Now())
+		r.isAccountCurrent = false
+		if mayAddRoom := fact.TellsRead() || roomlist.Parse(fact).IsListed; mayAddRoom {
+			c.scheduleForNews(r, time.Now())
+		}
 	}
 }
 
@@ -229,6 +235,7 @@ func (c *Checker) refresh(haveAccountsChanged, haveShardsChanged bool) {
 				r = &recipient{user: user, outlet: outlet.ID, partition: partitionOf(user), rooms: map[*watchedRoom]position{}}
 			}
 			if isNew || haveShardsChanged || reopened[r.partition] || r.delay != outlet.Delay {
+				r.isAccountCurrent = false
 				c.schedule(r, now.Add(min(settleDelay, outlet.Delay)))
 			}
 			r.delay, c.recipients[user][outlet.ID] = outlet.Delay, r

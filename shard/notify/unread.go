@@ -63,8 +63,29 @@ func (a account) unread(room string) comms.Spans {
 	return comms.Spans{{1, comms.MaxSeq}}.Without(a.marks[room].Seen()...)
 }
 
-// AddsRoom reports whether a change of a personal room may add a room that can notify its user.
-func AddsRoom(fact comms.Fact) bool { return fact.TellsRead() || roomlist.Parse(fact).IsListed }
+// maxSettings limits comms.FindUnread.Settings, in bytes. Even with every byte escaped, the command fits a frame.
+const maxSettings = 16 << 10
+
+// settingsFor returns the settings that Find needs for a room, or nil if they are too large.
+func (a account) settingsFor(room string) map[string]string {
+	settings, size := map[string]string{}, 0
+	if mark, has := a.marks[room]; has {
+		settings[comms.FactRead] = comms.Marks{room: mark}.String()
+		size = len(settings[comms.FactRead])
+	}
+	keys := []string{attention.FactKeywords, comms.FactThreadsSince, comms.FactNotify + room, comms.FactRoom + room, comms.FactInvited + room}
+	prefixes := []string{comms.FactJoined, comms.FactIgnored, comms.FactFollow + room + "."} // Any joined room may be a team.
+	for key, value := range a.facts {
+		if slices.Contains(keys, key) || slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
+			settings[key] = value
+			size += len(key) + len(value)
+		}
+	}
+	if size > maxSettings {
+		return nil
+	}
+	return settings
+}
 
 // Room is a room in which Find searches.
 type Room struct {
@@ -73,9 +94,10 @@ type Room struct {
 	IsPrivateServer bool
 }
 
-// Find answers a request on the shard of its room, given the values of the user's personal room by key. The caller checks
-// that the user may read the room. Find may return searchindex.ErrIndexing.
-func Find(ctx context.Context, room Room, c comms.FindUnread, personal map[string]string) (comms.RoomUnread, error) {
+// Find answers a request, which must have its Settings, on the shard of its room. The caller checks that the user may read
+// the room. Find may return searchindex.ErrIndexing.
+func Find(ctx context.Context, room Room, c comms.FindUnread) (comms.RoomUnread, error) {
+	personal := c.Settings
 	a := parseAccount(personal)
 	q := searchindex.UnreadQuery{
 		Reader: attention.NewReader(c.User, personal, room.IsPrivateServer), Level: attention.Level(personal, c.Room),

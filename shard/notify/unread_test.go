@@ -67,7 +67,8 @@ func TestFindReturnsRecentUnreadMessages(t *testing.T) {
 		"lost records":       {read: "go:900", after: 2000, want: "[1000]"},
 	} {
 		request := comms.FindUnread{User: "ada", Room: "go", After: c.after, Since: c.since}
-		found, err := Find(t.Context(), room, request, map[string]string{"joined.go": "1:0", comms.FactRead: c.read})
+		request.Settings = parseAccount(map[string]string{"joined.go": "1:0", comms.FactRead: c.read}).settingsFor("go")
+		found, err := Find(t.Context(), room, request)
 		var seqs []uint64
 		for _, item := range found.Items {
 			seqs = append(seqs, item.Seq)

@@ -204,8 +204,8 @@ func TestOutageOnlyDelaysMessagesAndReminders(t *testing.T) {
 	})
 }
 
-// TestCostOfAbsentMembers counts storage calls. Each member of a busy room costs one check in 50 s, however many messages
-// there are, and nothing while the room is quiet.
+// TestCostOfAbsentMembers counts storage calls. Each member of a busy room costs one check in 50 s, which reads none of the
+// member's settings, and nothing while the room is quiet.
 func TestCostOfAbsentMembers(t *testing.T) {
 	withAbsentUsers(t, func(t *testing.T, a *absentUsers) {
 		const members, messages = 50, 200
@@ -225,7 +225,7 @@ func TestCostOfAbsentMembers(t *testing.T) {
 		}
 		reads, writes := a.log.reads.Load(), a.log.writes.Load()
 		t.Logf("%d messages to %d absent members: %d reads, %d written records", messages, members, reads, writes)
-		if limit := int64(5 * members * messages / 50); reads > limit || writes != messages {
+		if limit := int64(2 * members * messages / 50); reads > limit || writes != messages {
 			t.Errorf("got %d reads and %d written records, want at most %d and only the messages", reads, writes, limit)
 		}
 	})
