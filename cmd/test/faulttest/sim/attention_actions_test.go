@@ -59,8 +59,7 @@ func (w *team) act() {
 		w.joinOrLeave(d, pick(w, w.rooms[1:3]))
 	}
 	if !w.oneIn(4) {
-		d.acknowledge()
-		d.SetFocus(false)
+		d.lookAway()
 	}
 	w.pass(time.Duration(w.rng.IntN(300)) * time.Millisecond)
 }
@@ -138,8 +137,7 @@ func (w *team) leaveUnattended(d *device, r *modelRoom) {
 		return
 	}
 	for _, other := range w.running(d.user) {
-		other.acknowledge()
-		other.SetFocus(false)
+		other.lookAway()
 	}
 	w.open(d, r)
 	d.do(d.ShowNewest)

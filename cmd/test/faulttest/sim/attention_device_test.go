@@ -132,6 +132,13 @@ func (d *device) acknowledge() {
 	}
 }
 
+// lookAway takes the focus from the window. Front ends draw after that event, which shares the last read positions.
+func (d *device) lookAway() {
+	d.acknowledge()
+	d.SetFocus(false)
+	d.draw()
+}
+
 // run runs a slash command, and confirms it if its message is not on the screen.
 func (d *device) run(format string, args ...any) {
 	d.do(func() {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,6 +20,7 @@ import (
 	"positivity-exchange/comms/attention"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
+	"positivity-exchange/shard/roomlog"
 )
 
 const (
@@ -138,7 +140,9 @@ func newPushModel(t *testing.T, seed uint64, service *flakyService, counts *push
 	m.team = newTeam(t, seed, func(c *cluster) {
 		hosts, _ := push.ParseHosts([]string{service.Listener.Addr().String()})
 		c.push, c.pushDelay = push.NewPoster(hosts), pushDelay
+		createTeamRoom(t, c.sharedLog, "tea")
 	})
+	m.cluster.isPrivate.Store(true)
 	m.isGentle, m.onStep = seed%2 == 0, m.receive
 	for i, user := range m.users {
 		for room, level := range m.levels[user] {
@@ -151,6 +155,19 @@ func newPushModel(t *testing.T, seed uint64, service *flakyService, counts *push
 	m.received = nil
 	m.pass(quietTime)
 	return m
+}
+
+// createTeamRoom stores a room that is a team, before any shard runs.
+func createTeamRoom(t *testing.T, log roomlog.Log, name string) {
+	ctx, id := t.Context(), membership.Partition(name)
+	owner, err := log.Acquire(ctx, id, roomlog.Owner{}, roomlog.Owner{Name: "setup", Boot: "gone"})
+	err = errors.Join(err, log.Append(ctx, id, owner.Epoch, []roomlog.Record{
+		{Room: name, Kind: roomlog.KindCreated},
+		{Room: name, Kind: roomlog.KindSet, Content: roomlog.SetContent("made it a team", comms.Fact{Key: comms.FactTeam, Value: "yes"})},
+	}), log.Release(ctx, id, owner.Epoch, roomlog.Release{}))
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 func (m *pushModel) set(user, key, value string) {
@@ -245,15 +262,18 @@ func (m *pushModel) restartAll() {
 	m.awaitCluster()
 }
 
-// postAlert posts a message with the keyword.
+// postAlert posts a message with the keyword, or for the team.
 func (m *pushModel) postAlert() {
 	r := pick(m.team, m.rooms)
 	if len(m.present(r.users())) == 0 {
 		return
 	}
 	d := m.device(pick(m.team, m.present(r.users())))
-	p := &post{author: d.user, hasKeyword: true}
-	text := m.number(p) + " " + keyword
+	p, word := &post{author: d.user, hasKeyword: true}, keyword
+	if m.oneIn(2) {
+		p, word = &post{author: d.user, hasTeam: true}, "@tea"
+	}
+	text := m.number(p) + " " + word
 	m.open(d, r)
 	m.write(d, r, 1, func() {
 		d.Post(client.Pending{Room: r.name, Content: text})
@@ -261,8 +281,7 @@ func (m *pushModel) postAlert() {
 	})
 	p.seq, r.posts = r.head, append(r.posts, p)
 	m.t.Logf("%s posts %s %d: %q", d, r.name, p.seq, text)
-	d.acknowledge()
-	d.SetFocus(false)
+	d.lookAway()
 }
 
 // notifiable returns the messages of a room that must notify a user, and those that may.
@@ -276,8 +295,9 @@ func (m *pushModel) notifiable(r *modelRoom, user string) (required, optional []
 		_, isDisplayed := member.displayed[p.seq]
 		isUnseen := !isDisplayed && p.seq > member.dismissed && !p.isDeleted && p.author != user
 		isOrdinary := level == "always" && !p.inThread
+		isForTeam := p.hasTeam && m.room("tea").members[user] != nil
 		switch {
-		case isUnseen && (p.hasKeyword || isOrdinary && p.seq > member.position):
+		case isUnseen && (p.hasKeyword || isForTeam || isOrdinary && p.seq > member.position):
 			b.activity = append(b.activity, p.seq)
 		case isUnseen && isOrdinary: // The user has jumped over it.
 			b.optional = append(b.optional, p.seq)

@@ -33,6 +33,7 @@ type cluster struct {
 	hasAccounts bool        // users can register
 	push        push.Poster
 	pushDelay   time.Duration
+	isPrivate   atomic.Bool // shards apply the rules of a private server; routers still let anyone register
 	failsSteps  atomic.Bool // the steps of scheduled messages fail temporarily
 	doubtsClock atomic.Bool // all shards find their clocks contradicted
 

@@ -159,7 +159,11 @@ func (p *process) watchAccounts(ctx context.Context) error {
 }
 
 func (p *process) readAccounts(ctx context.Context) error {
-	return query.ReadAccounts(ctx, p.log, membership.Partition(accounts.Room), p.accounts)
+	err := query.ReadAccounts(ctx, p.log, membership.Partition(accounts.Room), p.accounts)
+	if p.role == membership.RoleShard && p.cluster.isPrivate.Load() {
+		p.accounts.SetPrivateByDefault(true)
+	}
+	return err
 }
 
 // newShard returns the process's shard server.
