@@ -66,6 +66,8 @@ func TestAlertRules(t *testing.T) {
 		"anything while one looks away":     {room: "go", text: "hi", blurred: true, show: true},
 		"anything, mentions only":           {room: "go", text: "hi", blurred: true, level: state.NotifyMentions},
 		"a mention, mentions only":          {room: "go", text: "ada", blurred: true, level: state.NotifyMentions, ring: true, show: true},
+		"anything, always":                  {room: "go", text: "hi", level: state.NotifyAlways, ring: true, show: true},
+		"anything on the screen, always":    {room: "general", text: "hi", tellsFocus: true, level: state.NotifyAlways},
 		"a mention in a muted room":         {room: "go", text: "ada", blurred: true, level: state.NotifyNone},
 		"a mention at night":                {room: "go", text: "ada", blurred: true, hour: 23},
 		"an own message of another session": {room: "go", text: "ada", user: "ada", blurred: true},

@@ -367,9 +367,9 @@ func (u *carelessUser) deleteOffScreen() {
 func (u *carelessUser) addressColleague() {
 	u.settleIn("general")
 	w := u.newText()
-	address := anyOf(u, [2]string{"@Alex Wong", "Alex Meyer"}, [2]string{"Priya:", "nobody"})
-	w.text = address[0] + " " + w.text
-	u.typeLine(w.text)
+	address := anyOf(u, [3]string{"@Priya Sharma", "Priya Sharma", "@ps42"}, [3]string{"Priya:", "nobody", "Priya:"})
+	u.typeLine(address[0] + " " + w.text)
+	w.text = address[2] + " " + w.text
 	u.awaitSight("that it notifies "+address[1], func(s sight) bool { return strings.Contains(s.Description, address[1]) })
 	u.hurry()
 	u.presses(keyEnter)

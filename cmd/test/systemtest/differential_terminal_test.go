@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/tui"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/client/tui/termtest"
+	"positivity-exchange/comms"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -65,7 +66,7 @@ func TestKeysOverABadLinkInTerminal(t *testing.T) {
 		"thread in a burst": {onGateway, linkStalled, join + "<Shift-Up>|<Alt-T>|one|<Enter>",
 			"#news: one (reply to 4); asked about an ambiguous Esc"},
 		"search in a burst": {onGateway, linkStalled, "<Ctrl-S>|coffee|<Enter>|one|<Enter>", "@bob,ps42: one"},
-		"team in a burst":   {onGateway, linkStalled, "@news|<Tab>|one|<Enter>", "#general: @alex @bobby one"},
+		"team in a burst":   {onGateway, linkStalled, "@new|<Tab>|one|<Enter>", "#general: @news one"},
 
 		"edits in a stall": {onDevice, linkStalled, edits, "#general: one?!; #general: three"},
 		"edits offline":    {onDevice, linkDown, edits, "#general: one?!; #general: three"},
@@ -162,6 +163,7 @@ func (site clientSite) newDesk(t *testing.T, hasLongRoom bool) *terminalDesk {
 	dial := c.network.Host().Dial
 	d := &terminalDesk{office: newOffice(t, c.router, c.secret, dial), link: &slowLink{dial: dial}}
 	d.createRooms("news", "long")
+	d.must(d.sessions["bob"].SetFact(t.Context(), "news", comms.Fact{Key: comms.FactTeam, Value: "yes"}))
 	d.post("alex", "#news", "a headline")
 	if hasLongRoom {
 		d.post("alex", "#long", strings.Fields(strings.Repeat("filler ", 120))...)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/bot"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/roles"
 	"positivity-exchange/comms/roomlist"
@@ -176,5 +177,58 @@ func TestReplyAddsAnAuthorWhoHasNotLeft(t *testing.T) {
 		if facts, _ := c.users[user].Facts(ctx, comms.PersonalRoom(user)); roomlist.Public(roles.In(facts), "ci").IsListed {
 			t.Errorf("a reply has added %s to the room", user)
 		}
+	}
+}
+
+func TestKeywordsBelongToTheAccount(t *testing.T) {
+	inReadingBubble(t, func(t *testing.T) {
+		c := startBubbleCluster(t)
+		c.furnish([]string{"tea"}, "ada")
+		ssh, terminal := c.openSSH("ada"), c.openTerminal("ada", nil)
+		terminal.run("/set highlight outage")
+		ssh.run("/set highlight")
+		ssh.expect(`\["outage"\]`)
+		ssh.run("/set highlight release")
+		terminal.run("/set highlight")
+		terminal.expect(`\["release"\]`)
+	})
+}
+
+func TestInboxFollowsTheAccountsSettings(t *testing.T) {
+	t.Parallel()
+	c, ctx := startTeam(t, t.TempDir(), []string{"s1"}), testContext(t)
+	c.users = registerUsers(t, c.router, "ada")
+	c.makePrivateAndWait("ada")
+	ada := c.users["ada"]
+	token, err := bot.NewToken(ctx, ada, "pager")
+	c.must(err)
+	pager, err := bot.Connect(ctx, c.router, token)
+	c.must(err)
+	defer pager.Close()
+	for _, room := range []string{"oncall", "ops", "alerts", "muted"} {
+		c.must(ada.Create(ctx, room, ""))
+		c.must(pager.Enter(ctx, room))
+	}
+	c.admin("room oncall team on")
+	for key, value := range map[string]string{"pref.highlight": `["outage"]`, "notify.alerts": "always", "notify.muted": "none"} {
+		c.must(pager.SetFact(ctx, "@pager", comms.Fact{Key: key, Value: value}))
+	}
+	postAll(t, ada, "muted")
+	_, err = ada.SendRecord(ctx, client.Pending{Room: "muted", Content: "@channel", Everyone: true})
+	c.must(err)
+	postAll(t, ada, "muted", "@pager")
+	postAll(t, ada, "ops", "chatter", "an outage", "@oncall")
+	postAll(t, ada, "alerts", "disk full")
+
+	want := []string{"@oncall: mention", "@pager: mention", "an outage: mention", "disk full: always"}
+	var got []string
+	err = pager.Follow(ctx, bot.InboxOptions{}, func(e bot.Event) error {
+		if got = append(got, e.Text+": "+e.Reason); len(got) == len(want) {
+			return bot.Stop
+		}
+		return nil
+	})
+	if slices.Sort(got); !slices.Equal(got, want) {
+		t.Errorf("got %q and %v, want %q", got, err, want)
 	}
 }
