@@ -91,7 +91,7 @@ func (p *partition) addAuthor(r *openRoom, reply comms.Record) {
 	}
 	// The sender chooses the name in a reply, so only the stored message shows that the user has posted here.
 	original, err := stored.Record(s.ctx, s.opts.Log, r.Name(), to.Seq)
-	if err != nil || !original.Own || !s.reader(to.User).IsOwn(comms.Record{User: original.User, ID: original.ID}) {
+	if err != nil || !original.Own || original.User != to.User {
 		return
 	}
 	call := additionFor(to.User, r.Name(), reply)

@@ -119,10 +119,12 @@ func (c lineCommands) Schedule(args string) bool {
 	return c.Program.Schedule(args)
 }
 
-// Set shows or changes the time zone, which is the only setting of line mode.
+// Set shows or changes the time zone or the keywords. They belong to the account, and line mode has no other settings.
 func (c lineCommands) Set(args string) bool {
-	if name, _, _ := strings.Cut(args, " "); name != "" && name != comms.FactTimeZone {
-		c.Say("/set %s requires the full-screen client; line mode has only /set timezone", name)
+	name, _, _ := strings.Cut(args, " ")
+	isKeywords := name == "highlight" && c.p.Session.Own()
+	if name != "" && name != comms.FactTimeZone && !isKeywords {
+		c.Say("/set %s requires the full-screen client; line mode has only /set timezone and, for accounts, /set highlight", name)
 		return false
 	}
 	return c.Program.Set(cmp.Or(args, comms.FactTimeZone))

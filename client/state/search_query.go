@@ -49,9 +49,15 @@ func (s State) Find(q Query, rooms []string) *Search {
 		search.Query.Problem = err.Error()
 	}
 	switch {
-	case q.ForUser: // Search for the user's name, @here, @channel and highlight words, and keep the real mentions.
+	case q.ForUser: // Search for the user's name, @here, @channel, keywords and teams, and keep the real mentions.
 		search.requests = nil
-		for _, name := range slices.Concat([]string{s.User, "@here", "@channel", "@everyone"}, s.Highlight) {
+		names := slices.Concat([]string{s.User, "@here", "@channel", "@everyone"}, s.Highlight)
+		for _, r := range s.Rooms {
+			if r.Team && r.Place > 0 {
+				names = append(names, "@"+r.Name)
+			}
+		}
+		for _, name := range names {
 			if request := (comms.SearchRoom{Text: name, Since: words.Words.Since}); !slices.Contains(search.requests, request) {
 				search.requests = append(search.requests, request)
 			}

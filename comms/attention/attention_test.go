@@ -96,3 +96,12 @@ func TestFollowing(t *testing.T) {
 		}
 	}
 }
+
+func TestWebhookUnderTheReadersNameStartsHerThread(t *testing.T) {
+	root, following := message(1, "ada", "the build failed"), Reader{User: "ada"}.Following(comms.ThreadChoice{})
+	root.ID = WebhookPrefix + "x"
+	following.Add(root)
+	if !following.Add(inThread(reply(2, "bob", "ada", "sorry"))) {
+		t.Error("the reply does not address her")
+	}
+}

@@ -42,11 +42,12 @@ func (f *Following) IsOn() bool {
 	return f.isOn
 }
 
-// IsInvolvedBy reports whether rec makes the reader follow its thread.
+// IsInvolvedBy reports whether rec makes the reader follow its thread. A webhook's message under the reader's name does,
+// because a user who replies to it sees that name.
 func (r Reader) IsInvolvedBy(rec comms.Record) bool {
 	_, text, _ := rec.Answer()
 	r.Words = nil // Keywords and teams change, and the threads that the user follows must not change with them.
-	return r.IsOwn(rec) || r.Heeds(rec) && r.IsMentionedIn(text)
+	return rec.User == r.User || r.Heeds(rec) && r.IsMentionedIn(text)
 }
 
 // MayInvolve returns names among which are those of all users whom rec involves. It lets a shard examine a message once
