@@ -73,10 +73,13 @@ func (a account) settingsFor(room string) map[string]string {
 		settings[comms.FactRead] = comms.Marks{room: mark}.String()
 		size = len(settings[comms.FactRead])
 	}
-	keys := []string{attention.FactKeywords, comms.FactThreadsSince, comms.FactNotify + room, comms.FactRoom + room, comms.FactInvited + room}
+	keys := []string{
+		attention.FactKeywords, comms.FactThreadsSince, comms.FactNotify + room, comms.FactRoom + room, comms.FactInvited + room,
+	}
 	prefixes := []string{comms.FactJoined, comms.FactIgnored, comms.FactFollow + room + "."} // Any joined room may be a team.
 	for key, value := range a.facts {
-		if slices.Contains(keys, key) || slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
+		begins := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
+		if slices.Contains(keys, key) || slices.ContainsFunc(prefixes, begins) {
 			settings[key] = value
 			size += len(key) + len(value)
 		}

@@ -266,30 +266,34 @@ func TestLongUpgradeAndRollbackKeepFlags(t *testing.T) {
 	await(t, "both shards", func() bool { return ownerOf(t, s.router, "general") == "s2" })
 	builtIn := []string{"introductions", "good-news", "thanks", "help", "random", "go", "rust"}
 	onFirstShard := builtIn[slices.IndexFunc(builtIn, func(room string) bool { return ownerOf(t, s.router, room) == "s1" })]
-	check := func() {
+	const mixed, uniform = true, false
+	check := func(isMixed bool) {
 		await(t, "each shard's own retention", func() bool {
 			isPlaced := ownerOf(t, s.router, "general") == "s2" && ownerOf(t, s.router, onFirstShard) == "s1"
 			return isPlaced && p.keeps("general") == 0 && p.keeps(onFirstShard) == 90*24*time.Hour
 		})
 		for _, c := range settingCases(t, pushHost) {
+			if isMixed && strings.HasPrefix(c.name, "push-") { // A notification needs two shards of the same release.
+				continue
+			}
 			if c.applies != nil && strings.Contains(strings.Join(commands[1:], " "), "--"+c.name+" ") {
 				await(t, "the effect of "+c.name, func() bool { return c.applies(p) })
 			}
 		}
 	}
 	replace(0, pxBinary())
-	check()
+	check(mixed)
 	s.expect("config set rate-limit 9", exitFailed, "upgrade all nodes first")
 	replace(1, pxBinary())
 	replace(2, pxBinary())
-	check()
+	check(uniform)
 	s.eventually("config set rate-limit 1", "") // The release must open these records.
 	replace(2, old)
 	replace(1, old)
 	s.eventually("status", "ignored by the older release")
-	check()
+	check(mixed)
 	replace(0, old)
-	check()
+	check(uniform)
 }
 
 // TestLongInheritedRetentionNeedsItsFlag upgrades machines that have inherited settings from release 0.13.0, and then
