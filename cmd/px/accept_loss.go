@@ -39,7 +39,8 @@ func acceptLoss(c *cli.Context) error {
 	}
 	uploads, err := transfer.CheckFiles(c.Context, log, transfer.Options{Partitions: membership.Partitions, DryRun: true}, transfer.CheckContent)
 	if err != nil {
-		return fmt.Errorf("cannot check the uploaded files: %w", err)
+		printNote("warning: cannot check the uploaded files, so px gives up none: %v", err)
+		uploads = transfer.FileReport{}
 	}
 	missing := log.Lost()
 	if len(repairs)+len(uploads.Lost)+len(missing) == 0 {

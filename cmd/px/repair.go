@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/ops/backupdir"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
@@ -80,8 +81,8 @@ func repair(c *cli.Context) error {
 	}
 	opts := transfer.Options{Partitions: membership.Partitions, DryRun: c.Bool("dry-run")}
 	files, err := transfer.ImportFiles(c.Context, log, backupdir.NewFiles(cmp.Or(filesDir, os.DevNull)), opts)
-	if err != nil {
-		return fmt.Errorf("cannot restore the uploaded files: %w", err)
+	if err != nil { // The records may have been restored, which the report must tell.
+		lost = append(lost, fmt.Sprintf("the uploaded files (%v); fix that, and repeat the command", err))
 	}
 	for _, f := range files.Restored {
 		restored = append(restored, describeUpload(f))
@@ -124,17 +125,23 @@ func describeUpload(f transfer.FileFault) string {
 	return fmt.Sprintf("room %s: the upload %q of message %d", f.Key.Room, f.File.Name, f.Seq)
 }
 
-// openSQLite opens the storage of a single server.
+var errNotSQLite = errors.New("this cluster stores its rooms in NATS, and not in SQLite files: see px help repair.md")
+
+// openSQLite opens the storage of a single server. It rejects other storage without waiting for a connection to it.
 func openSQLite(c *cli.Context) (*sqlitelog.Log, error) {
-	log, err := openStorage(c)
+	if err := resolveDataDir(c); err != nil {
+		return nil, err
+	}
+	log, err := openStorageWith(c, func(cfg app.Config) (roomlog.Log, error) {
+		if state, _ := machine.Load(cfg.Data); cfg.Log != "" || state != nil && !state.SQLite { // Opening reports a damaged state.
+			return nil, errNotSQLite
+		}
+		return openExistingLog(cfg)
+	})
 	if err != nil {
 		return nil, err
 	}
-	files, ok := log.(*sqlitelog.Log)
-	if !ok {
-		return nil, errors.Join(errors.New("this cluster stores its rooms in NATS, and not in SQLite files: see px help repair.md"), log.Close())
-	}
-	return files, nil
+	return log.(*sqlitelog.Log), nil
 }
 
 func requireStopped(ctx context.Context, log roomlog.Log) error {

@@ -61,12 +61,19 @@ func checkDataOfReleases(t *testing.T, releases ...released.Release) {
 		if checks[r.Number] == nil {
 			t.Errorf("release %s has no check of its stored data", r.Number)
 		}
-		for _, check := range checks[r.Number] {
+		for _, check := range append(checks[r.Number], checkNothingSeemsDamaged) {
 			t.Run(r.Number, func(t *testing.T) {
 				t.Parallel()
 				check(unpackRelease(t, r))
 			})
 		}
+	}
+}
+
+// checkNothingSeemsDamaged guards against a daily check that would "correct" what an earlier release has stored.
+func checkNothingSeemsDamaged(d *releaseData) {
+	if _, err := os.Stat(filepath.Join(d.dir, "data", "cluster.json")); err == nil {
+		d.expect("repair --dry-run --data data", "nothing was changed", "!restore")
 	}
 }
 
