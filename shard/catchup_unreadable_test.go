@@ -2,6 +2,7 @@ package shard
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -56,7 +57,7 @@ func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 		t.Fatal(err)
 	}
 	logs := &logBuffer{}
-	opts := optionsOn(t, store)
+	opts := optionsOn(t, strictLog{store})
 	opts.Logger = logs.logger()
 	addr := run(t, opts).opts.Listener.Addr().String()
 	ada, bob := login(t, addr, "ada"), login(t, addr, "bob")
@@ -95,4 +96,11 @@ func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 	if m := ada.message(); m.Seq != 2001 {
 		t.Errorf("stored as %+v", m)
 	}
+}
+
+// strictLog has no stand-ins for damaged records, like a log on NATS.
+type strictLog struct{ *sqlitelog.Log }
+
+func (l strictLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+	return l.Log.Read(roomlog.Strictly(ctx), partition, room, from, limit, maxBytes)
 }

@@ -206,8 +206,9 @@ func TestFirstExportOfADayStaysForAWeek(t *testing.T) {
 	s := startBackupSite(t, t.TempDir())
 	today := "rooms-" + time.Now().Format("Mon")
 	first, newest := today+"-first.jsonl", today+".jsonl"
-	s.write(first, 10, daysAgo(7))
-	s.write(newest, 10, daysAgo(7))
+	for _, name := range []string{first, newest, first + ".secret", newest + ".secret"} {
+		s.write(name, 10, daysAgo(7))
+	}
 	var file string
 	for i, text := range []string{"morning", "noon", "evening"} {
 		postAll(t, s.ada, "go", text)

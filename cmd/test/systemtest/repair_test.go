@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"bytes"
+	"context"
 	"crypto/ed25519"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms/server/accounts"
@@ -170,13 +172,16 @@ func TestDamagedAccountRecordAdmitsOnlyLaterAccounts(t *testing.T) {
 	postAll(t, later, "general", "still here")
 	later.Close()
 	for name, key := range map[string]ed25519.PrivateKey{"ada": d.ada, "newcomer": newKey(t), "guest": nil} {
-		s, err := client.Connect(testContext(t), client.Options{Routers: []string{router}, User: name, Key: key, Claim: name == "newcomer"})
-		if err == nil {
-			s.Close()
-		}
-		if err == nil || !strings.Contains(err.Error(), "accounts are damaged") {
-			t.Errorf("the login of %s: %v", name, err)
-		}
+		await(t, "the rejection of "+name, func() bool {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second) // A client would wait for the repair.
+			defer cancel()
+			s, err := client.Connect(ctx, client.Options{Routers: []string{router}, User: name, Key: key, Claim: name == "newcomer"})
+			if err == nil {
+				s.Close()
+				t.Fatalf("%s has logged in", name)
+			}
+			return strings.Contains(err.Error(), "accounts are damaged")
+		})
 	}
 	stopCleanly(server)
 
