@@ -199,12 +199,12 @@ func TestBackupAndExportLoseNothingSilently(t *testing.T) {
 	if out != "" || !strings.Contains(errs, "--files off") {
 		t.Errorf("an export without its uploads printed %d bytes, and %s", len(out), errs)
 	}
-	for _, name := range []string{"secret", "new", "machine.json", "incomplete.jsonl"} {
+	for name, status := range map[string]int{"secret": 0, "new": exitFailed, "machine.json": exitFailed, "incomplete.jsonl": exitFailed} {
 		path := filepath.Join(t.TempDir(), name)
 		if err := os.WriteFile(path, []byte("another program's"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, errs := mustPx(t, exitFailed, "backup", "--data", d.dir, filepath.Dir(path))
+		_, errs := mustPx(t, status, "backup", "--data", d.dir, filepath.Dir(path))
 		if content, _ := os.ReadFile(path); string(content) != "another program's" || !strings.Contains(errs, path) {
 			t.Errorf("%s has %q after a backup that printed %s", name, content, errs)
 		}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/atomicfile"
 	"positivity-exchange/shard/roomlog/transfer"
 )
@@ -90,6 +89,7 @@ func (b *backup) install(ctx context.Context, name, secret string) error {
 			}
 		}
 	}
+	hasForeignSecret := exists(b.path("secret")) && !b.isOwnSecret()
 	isComplete := name != incompleteExport
 	if isComplete && exists(b.path(name)) {
 		if err := b.setAside(name, b.asideName(ctx, name)); err != nil {
@@ -101,7 +101,7 @@ func (b *backup) install(ctx context.Context, name, secret string) error {
 	}
 	if secret == "" {
 		b.note("the backup does not include the cluster's secret: set PX_SECRET_FILE in /etc/px.conf")
-	} else if err := errors.Join(machine.WriteFile(b.home, name+secretSuffix, secret), machine.WriteFile(b.home, "secret", secret)); err != nil {
+	} else if err := b.saveSecret(name, secret, hasForeignSecret); err != nil {
 		return err
 	}
 	if err := errors.Join(os.Rename(b.path(newExport), b.path(name)), atomicfile.SyncDir(b.home)); err != nil || !isComplete {

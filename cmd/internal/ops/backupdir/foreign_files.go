@@ -2,7 +2,6 @@ package backupdir
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -29,9 +28,6 @@ func (b *backup) checkNoForeignFile() error {
 		if isReplaced && !hasBackups && exists(b.path(name)) && !b.isOwnSecret() {
 			foreign = append(foreign, name)
 		}
-	}
-	if exists(b.path("secret")) && !b.isOwnSecret() {
-		foreign = append(foreign, "secret")
 	}
 	if len(foreign) > 0 {
 		return fmt.Errorf("the backup would replace %s, which px has not written: move that file, or use another directory", b.path(foreign[0]))
@@ -60,8 +56,21 @@ func (b *backup) isOwnSecret() bool {
 	if current, _ := b.Secret(); strings.TrimSpace(current) == string(bytes.TrimSpace(found)) {
 		return true
 	}
-	return slices.ContainsFunc(b.exports(weekdayExports, incompleteExport), func(export fs.FileInfo) bool {
-		own, err := os.ReadFile(b.path(export.Name() + secretSuffix))
-		return errors.Is(err, fs.ErrNotExist) || bytes.Equal(own, found) // Early releases kept one secret for all exports.
-	})
+	isCopy := func(secret fs.FileInfo) bool {
+		own, err := os.ReadFile(b.path(secret.Name()))
+		return err == nil && bytes.Equal(own, found)
+	}
+	return slices.ContainsFunc(b.exports("*"+secretSuffix), isCopy)
+}
+
+// saveSecret writes an export's secret, and the file "secret" unless that is another program's.
+func (b *backup) saveSecret(export, secret string, isForeign bool) error {
+	if err := machine.WriteFile(b.home, export+secretSuffix, secret); err != nil {
+		return err
+	}
+	if isForeign {
+		b.note("px leaves %s as it is, because no export there has that secret; this export's is in %s", b.path("secret"), export+secretSuffix)
+		return nil
+	}
+	return machine.WriteFile(b.home, "secret", secret)
 }
