@@ -34,11 +34,16 @@ type absentUsers struct {
 type roomCallLog struct {
 	roomlog.Log
 	reads, writes atomic.Int64
+	personalReads atomic.Int64 // a part of reads
 }
 
 func (l *roomCallLog) count(room string) {
-	if room != accounts.Room {
-		l.reads.Add(1)
+	if room == accounts.Room {
+		return
+	}
+	l.reads.Add(1)
+	if comms.IsPersonal(room) {
+		l.personalReads.Add(1)
 	}
 }
 
@@ -214,6 +219,7 @@ func TestCostOfAbsentMembers(t *testing.T) {
 		}
 		time.Sleep(3 * time.Minute) // The cleanup after the start and the last write has then ended.
 		a.log.reads.Store(0)
+		a.log.personalReads.Store(0)
 		a.log.writes.Store(0)
 		time.Sleep(2 * time.Minute)
 		if reads, writes := a.log.reads.Load(), a.log.writes.Load(); reads != 0 || writes != 0 {
@@ -225,7 +231,11 @@ func TestCostOfAbsentMembers(t *testing.T) {
 		}
 		reads, writes := a.log.reads.Load(), a.log.writes.Load()
 		t.Logf("%d messages to %d absent members: %d reads, %d written records", messages, members, reads, writes)
-		if limit := int64(2 * members * messages / 50); reads > limit || writes != messages {
+		if got := a.log.personalReads.Load(); got != 0 {
+			t.Errorf("got %d reads of personal rooms, want none", got)
+		}
+		// The index has no copy of the text here, so a check reads the two or three blocks with its 50 messages.
+		if limit := int64(4 * members * messages / 50); reads > limit || writes != messages {
 			t.Errorf("got %d reads and %d written records, want at most %d and only the messages", reads, writes, limit)
 		}
 	})
