@@ -211,7 +211,11 @@ func (c *Controller) handleJoinError(name string, err error) {
 				c.evict(name)
 				c.missingRoom = name
 			}
-			c.Fail("room #%s does not exist%s", name, c.st.Advice("; /create "+name+" creates it", ""))
+			advice := "; /create " + name + " creates it"
+			if c.opts.NamedRoomsOnly { // It does not know the user's private rooms.
+				advice += " as a public room; px rooms --mine --json prints the full names of private rooms"
+			}
+			c.Fail("room #%s does not exist%s", name, c.st.Advice(advice, ""))
 			return
 		}
 		// Print the error in the room too. The status line notice expires, and nothing else would explain why the room

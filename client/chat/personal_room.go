@@ -36,6 +36,12 @@ func (c *Controller) inviteIfAbsent(e client.Event) {
 
 // shareJoined records a joined private room in the personal room, so that the user's other clients join it too.
 func (c *core) shareJoined(room string) {
+	if s := c.session; c.opts.NamedRoomsOnly && state.IsConversation(room) {
+		c.effects.Request(func(ctx context.Context) func() {
+			follow.KeepFindable(ctx, s, room)
+			return func() {}
+		})
+	}
 	if comms.IsPrivate(room) && !c.st.Personal.IsIn(room) {
 		setPersonalFacts(c.st.Personal, []comms.Fact{{Key: comms.FactRoom + room, Value: "yes"}}, c.effects, c.session)
 	}

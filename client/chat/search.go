@@ -312,7 +312,7 @@ func (s *Search) Results() SearchResults {
 	return SearchResults{
 		Scope: m.scope, ScopeText: s.scopeText(), Rooms: m.Rooms, Text: m.text, Found: m.Found, Final: m.Final(),
 		Selected: s.selected, Back: m.Back(), Limited: m.since > 0, Bounded: m.Bounded, Pending: pending, Percent: percent,
-		Failed: failed, Reason: reason, Problem: m.Query.Problem,
+		Failed: failed, Reason: s.core.forUser(reason), Problem: m.Query.Problem,
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"positivity-exchange/client/refusal"
+	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
@@ -82,10 +82,11 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 					stop()
 					m.cancel, m.delay = nil, m.PauseAfter(took)
 				}
-				if refusal.Code(err) == comms.CodeNoRoom && s.core.st.Personal.HasClosed(part.Room) { // The user has lost access since.
+				if s.isGone(part.Room, err) {
 					s.core.forgetClosed(part.Room)
-					m.Forget(part.Room)
-				} else if err != nil {
+					page, err = comms.SearchPage{From: 1}, nil
+				}
+				if err != nil {
 					m.timedOut.RecordFailure(m.Search, part.Room, shardOf(asked, part.Room), err)
 				} else if s.matches == m {
 					s.keepingSelection(func() { round.Take(part, s.core.st.PageUpToDate(asked, part.Room, page)) })
@@ -96,6 +97,13 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 			}
 		})
 	}
+}
+
+// isGone reports whether a search has failed because there is nothing to search: the user has lost a room since closing
+// it, or a conversation has never begun.
+func (s *Search) isGone(room string, err error) bool {
+	isDenied := errors.Is(err, client.ErrNoRoom) || errors.Is(err, client.ErrNotAllowed)
+	return isDenied && (s.core.st.Personal.HasClosed(room) || state.IsConversation(room))
 }
 
 // Retry retries the search in a room where it failed, or in all such rooms if room is empty.

@@ -3,6 +3,7 @@
 package follow
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"time"
@@ -103,6 +104,12 @@ func Removals(room string, value func(key string) string) (changes []comms.Fact)
 		}
 	}
 	return changes
+}
+
+// KeepFindable makes the user's searches cover a conversation that a script writes in, without adding it to the room list.
+// The message matters more, so it ignores errors.
+func KeepFindable(ctx context.Context, s *client.Session, conversation string) {
+	_ = s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactUnlisted + conversation, Value: "#"})
 }
 
 // BeginIdleReport reports whether to send client.Session.SetAway now, and its value. If so, call EndIdleReport afterwards.

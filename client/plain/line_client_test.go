@@ -33,7 +33,7 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 		}
 		ctx, s = f.Session(t)
 		script := strings.NewReader("/join typo\nfor typo alone\n")
-		if err := Run(ctx, Options{Session: s, Room: "go", In: script, Out: &out, Script: true}); err == nil || !strings.Contains(err.Error(), "/create typo creates it: the remaining input was not sent") {
+		if err := Run(ctx, Options{Session: s, Room: "go", In: script, Out: &out, Script: true}); err == nil || !strings.Contains(err.Error(), "private rooms: the remaining input was not sent") {
 			t.Errorf("a script ended with %v", err)
 		}
 		f.Mu.Lock()
@@ -50,7 +50,8 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 // TestPlainContinuesAfterInitialJoinFails excludes a script that named the room. Input is rejected until another room
 // is joined.
 func TestPlainContinuesAfterInitialJoinFails(t *testing.T) {
-	const refused = "* room #typo does not exist; /create typo creates it\n"
+	const refused = "* room #typo does not exist; /create typo creates it"
+	const forScripts = refused + " as a public room; px rooms --mine --json prints the full names of private rooms"
 	for name, c := range map[string]struct {
 		in            string
 		script, named bool
@@ -60,7 +61,7 @@ func TestPlainContinuesAfterInitialJoinFails(t *testing.T) {
 		"a person who has named it":    {"/join tea\nhi\n", false, true, refused, ""},
 		"a script":                     {"/join tea\nhi\n", true, false, refused, ""},
 		"a script that speaks at once": {"hello\n/join tea\nhi\n", true, false, "* not sent to #typo: hello\n", "some of the input was not sent"},
-		"a script that has named it":   {"/join tea\nhi\n", true, true, refused, refused[2:len(refused)-1] + ": the remaining input was not sent"},
+		"a script that has named it":   {"/join tea\nhi\n", true, true, forScripts, forScripts[2:] + ": the remaining input was not sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

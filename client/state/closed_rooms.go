@@ -36,7 +36,7 @@ func (s State) withClosedRooms(facts ...comms.Fact) State {
 		if s.Room(name) != nil || !s.Personal.HasClosed(name) {
 			continue
 		}
-		r := &Room{Name: name, Parted: true}
+		r := &Room{Name: name, Parted: true, Visited: true}
 		if members, isGroup := strings.CutPrefix(description, "@"); isGroup {
 			r.Group.Members = Names{}.With(strings.Split(members, ",")...)
 		} else {

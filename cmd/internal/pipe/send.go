@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/follow"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
@@ -82,7 +84,10 @@ func Send(parent context.Context, connect func(context.Context) (*client.Session
 	notice := opts.WaitNotice()
 	err = s.Join(ctx, opts.Room, nil)
 	if err == nil && len(comms.RoomPeople(opts.Room)) == 2 { // The other user's clients do not list the conversation otherwise.
+		var findable sync.WaitGroup
+		findable.Go(func() { follow.KeepFindable(ctx, s, opts.Room) })
 		err = s.Invite(ctx, comms.RoomTitle(opts.Room, s.User()), opts.Room)
+		findable.Wait()
 	}
 	if err == nil && opts.WarnOfOutsiders && comms.IsPrivate(opts.Room) {
 		warnOfOutsiders(ctx, s, opts)

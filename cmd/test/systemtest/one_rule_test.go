@@ -21,6 +21,8 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"positivity-exchange/client/bot"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/roomlist"
 	"positivity-exchange/resources/testkit/testlevel"
 )
 
@@ -201,6 +203,9 @@ func TestEveryCommandReadsARoomNameAlike(t *testing.T) {
 	if out, code := cy.px("", "send", "--user", "cy", "--room", "board", "secret"); code == 0 || !strings.Contains(out, private) {
 		t.Errorf("px send to a private room's short name: got status %d and %q, want a failure that names %s", code, out, private)
 	}
+	cy.expect("", "", "send", "--to", "ada", "unanswered")
+	cy.expect("1 found", "", "search", "--all", "--user", "cy", "unanswered in:*")
+	cy.expect("0 found", "/find unanswered in:@helpbot\n", "client", "--plain", "--user", "cy")
 	cy.expect("", "/private plans\n", "client", "--plain", "--user", "cy")
 	cy.expect("plans~", "", "rooms", "--mine", "--json")
 }
@@ -221,5 +226,25 @@ func TestClosedRoomsStayFindable(t *testing.T) {
 		d.perform("/join board")
 		d.perform("back")
 		d.expectTexts(inBoard, "old a b c the quokka plan back")
+	})
+}
+
+func TestSearchForgetsAClosedRoomThatWasDeleted(t *testing.T) {
+	inClientBubble(t, func(t *testing.T) {
+		d := newActionDesk(t, fastLink)
+		d.goTo(inBoard)
+		d.perform("/close")
+		time.Sleep(time.Second)
+		deletion := comms.Fact{Key: comms.FactClosed, Value: "yes"}
+		t.Log(d.sessions[randomUserName].SetFact(t.Context(), d.rooms[inBoard], deletion)) // A session in the room is ejected first.
+		d.perform("/find nowhere")
+		time.Sleep(5 * time.Second)
+		if screen := d.text(); strings.Contains(screen, "not searched") {
+			t.Errorf("the search reports the deleted room:\n%s", screen)
+		}
+		facts, err := d.sessions[randomUserName].Facts(t.Context(), comms.PersonalRoom(randomUserName))
+		if closed := roomlist.Closed(facts); err != nil || len(closed) > 0 {
+			t.Errorf("got the closed rooms %v and %v, want none", closed, err)
+		}
 	})
 }

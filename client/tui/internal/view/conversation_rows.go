@@ -219,13 +219,19 @@ func (f *Frame) LineCells(l state.Line, text string, style tcell.Style, search s
 	if markup.IsUserText(l.Record) {
 		cells = canvas.MarkMentions(cells, f.State.Mentioned(l, textformat.AtNames(text)))
 	}
+	withMark := func(mark string, style tcell.Style) []canvas.Cell {
+		if markup.IsOutput(l.Record) && strings.Contains(text, "\n") { // The mark must not shift the first line's columns.
+			return slices.Concat(f.Theme.Literal(mark+"\n", style, l.Seq, ""), cells)
+		}
+		return append(canvas.PlainCells(mark+" ", style), cells...)
+	}
 	if l.Fields.Bot() {
-		return append(canvas.PlainCells(people.BotMark+" ", f.Theme.Dim), cells...)
+		return withMark(people.BotMark, f.Theme.Dim)
 	}
 	// The texts of other lines begin with the marked name.
 	hasNameColumn := l.Kind == comms.KindMessage && !changesRoom(l)
 	if _, mark := people.CutMark(f.State.AuthorName(l)); mark != "" && hasNameColumn && !isAction(l) {
-		return append(canvas.PlainCells(displayname.ExternalMark+" ", f.Theme.Warn), cells...)
+		return withMark(displayname.ExternalMark, f.Theme.Warn)
 	}
 	return cells
 }

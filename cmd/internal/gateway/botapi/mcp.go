@@ -246,7 +246,7 @@ func readMessage(ctx context.Context, s *session, in struct {
 }
 
 func searchMessages(ctx context.Context, s *session, in struct {
-	Query  string `json:"query" jsonschema:"words, \"phrases\" and the filters in:ROOM, from:USER, before:DATE, after:DATE, has:link and has:file"`
+	Query  string `json:"query" jsonschema:"words, \"phrases\" and the filters in:ROOM, from:USER, on:DATE, before:DATE, after:DATE, replies:SEQ, has:link and has:file"`
 	Limit  int    `json:"limit,omitempty"`
 	Offset uint16 `json:"offset,omitempty" jsonschema:"how many matches to skip"`
 },
