@@ -68,3 +68,29 @@ func TestChecksumsDetectChangesExceptThoseOfEarlierReleases(t *testing.T) {
 		})
 	}
 }
+
+func TestAlteredBanIsCorrectedBeforeTheFirstScrub(t *testing.T) {
+	t.Parallel()
+	l, ctx := open(t, t.TempDir()), t.Context()
+	own := acquireWithRoom(t, l, 3)
+	ban := comms.Fact{Key: comms.FactRole + "eve", Value: comms.RoleBanned}
+	records := []roomlog.Record{
+		{Room: "go", Kind: roomlog.KindCreated},
+		{Room: "go", Seq: 1, Kind: roomlog.KindSet, User: "ada", ID: "i", Content: roomlog.SetContent("banned eve", ban)},
+	}
+	alter := func(db *sql.DB) error {
+		_, err := db.Exec("UPDATE facts SET value = 'baoned'")
+		return err
+	}
+	if err := errors.Join(l.Append(ctx, 3, own.Epoch, records), l.withDB(3, alter)); err != nil {
+		t.Fatal(err)
+	}
+	for got := ""; got != ban.Value; { // On a busy machine, a pass may time out.
+		l.verifySettings(ctx, &scrubCursor{}, []int{3})
+		_, info, err := l.Head(ctx, 3, "go")
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = info.Facts[ban.Key]
+	}
+}

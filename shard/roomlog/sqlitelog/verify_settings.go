@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
@@ -25,6 +26,47 @@ func (l *Log) CheckSettings(ctx context.Context, partition int, room string) (ro
 		corrections, isDone, err := l.continueReplay(ctx, partition, room, &replay)
 		if isDone || err != nil {
 			return corrections, err
+		}
+	}
+}
+
+// Damage usually appears at a start, when the kernel's cache is empty, and the first scrub of a large server takes hours.
+// A quicker pass, which skips the messages, therefore precedes it.
+const (
+	verifySlice   = 250 * time.Millisecond // of each health check
+	verifyTimeout = time.Second            // for one partition; the scrub covers the rooms that this leaves out
+)
+
+// verifySettings continues that pass, and reports whether it has ended.
+func (l *Log) verifySettings(ctx context.Context, c *scrubCursor, partitions []int) (isDone bool) {
+	deadline := time.Now().Add(verifySlice)
+	for _, partition := range partitions {
+		if partition < c.unverified {
+			continue
+		}
+		if time.Now().After(deadline) {
+			return false
+		}
+		l.verifySettingsIn(ctx, partition)
+		c.unverified = partition + 1
+	}
+	c.unverified = math.MaxInt
+	return true
+}
+
+// verifySettingsIn corrects the settings of a partition's rooms. The scrub retries and reports what fails here.
+func (l *Log) verifySettingsIn(ctx context.Context, partition int) {
+	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
+	defer cancel()
+	defer l.closeAfterRead(partition)()
+	for info, err := range roomlog.EachRoom(ctx, l, partition, "") {
+		if err != nil {
+			return
+		}
+		at, _, headErr := l.Head(ctx, partition, info.Name)
+		corrections, err := l.CheckSettings(ctx, partition, info.Name)
+		if headErr == nil && err == nil && !corrections.IsEmpty() {
+			_ = l.correctSettings(partition, info.Name, at.Seq, corrections)
 		}
 	}
 }
