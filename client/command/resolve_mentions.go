@@ -80,11 +80,14 @@ func mentionsStart(line syntax.Parsed, typed string) int {
 	return start
 }
 
-// namesIn returns each @ of a line from start, outside code, with the text that follows it. It omits @here and @channel.
+// namesIn returns each @ of a line from start, outside code and quotations, with the text that follows it. It omits @here
+// and @channel.
 func namesIn(line string, start int) (names []writtenName) {
 	for _, m := range atSign.FindAllStringSubmatchIndex(textformat.WithoutCode(line[start:]), -1) {
 		name := writtenName{at: start + m[2], sign: m[3] - m[2], text: line[start+m[3]:]}
-		if word := state.FirstName(name.text); word != "" && !textformat.MeansRoom(strings.ToLower(word)) {
+		before := line[start:name.at]
+		isQuoted := strings.HasPrefix(strings.TrimSpace(before[strings.LastIndex(before, "\n")+1:]), ">")
+		if word := state.FirstName(name.text); word != "" && !isQuoted && !textformat.MeansRoom(strings.ToLower(word)) {
 			names = append(names, name)
 		}
 	}

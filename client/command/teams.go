@@ -62,8 +62,8 @@ func describeTeam(st state.State, team string) (whom string, users []string) {
 		count += size - len(all)
 	}
 	switch count {
-	case 0:
-		whom = "no member of " + label
+	case 0: // The list of a new team may be outdated.
+		whom = "any members of " + label
 	case 1:
 		whom = "1 member of " + label
 	default:

@@ -114,6 +114,7 @@ func TestEnterReplacesDisplayNamesOrAsks(t *testing.T) {
 		"/topic ask @José García":          "/topic ask @José García",
 		"`@José García` x@José García":     "`@José García` x@José García",
 		"@José García-López @José\nGarcía": "@José García-López @José\nGarcía",
+		"> @José García\n@José García":     "> @José García\n@jg",
 		"@bob please look":                 "@bob please look",
 		"@Design, look":                    "@Design, look",
 		"@Priya Sharma: hi @José García":   "@psharma: hi @jg | @Priya Sharma: hi @jg",
