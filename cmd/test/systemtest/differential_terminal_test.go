@@ -163,8 +163,8 @@ func (site clientSite) newDesk(t *testing.T, hasLongRoom bool) *terminalDesk {
 	dial := c.network.Host().Dial
 	d := &terminalDesk{office: newOffice(t, c.router, c.secret, dial), link: &slowLink{dial: dial}}
 	d.createRooms("news", "long")
-	d.must(d.sessions["bob"].SetFact(t.Context(), "news", comms.Fact{Key: comms.FactTeam, Value: "yes"}))
 	d.post("alex", "#news", "a headline")
+	d.must(d.sessions["bob"].SetFact(t.Context(), "news", comms.Fact{Key: comms.FactTeam, Value: "yes"}))
 	if hasLongRoom {
 		d.post("alex", "#long", strings.Fields(strings.Repeat("filler ", 120))...)
 	}

@@ -56,7 +56,7 @@ func TestEditDeleteAndReact(t *testing.T) {
 	step(amy, 0, "", "react", "--remove", "--user", "amy", "thoughts", typo, "👍🏽")
 	step(amy, exitUsage, "lgtm", "react", "--user", "amy", "thoughts", typo, "lgtm")
 	step(amy, exitFailed, "is deleted", "react", "--user", "amy", "thoughts", password, "👍")
-	step(amy, exitUsage, "px react requires", "react", "thoughts", typo, "👍")
+	step(t.TempDir(), exitUsage, "px react requires", "react", "thoughts", typo, "👍")
 	step(eve, exitFailed, "only amy may change", "edit", "--user", "eve", "thoughts", typo, "x")
 	step(eve, exitFailed, "only amy may change", "delete", "--user", "eve", "thoughts", typo)
 	step(amy, exitFailed, "is deleted", "edit", "--user", "amy", "thoughts", password, "x")
@@ -84,7 +84,7 @@ func TestEditDeleteAndReact(t *testing.T) {
 			t.Errorf("%s is missing in\n%s", want, out)
 		}
 	}
-	if out, errs, code := px("export", "--data", c.dir, "-"); code != 0 || strings.Contains(out, "regretted") || !strings.Contains(out, "see you at ten") {
+	if out, errs, code := px("export", "--data", c.dir, "--files", "off", "-"); code != 0 || strings.Contains(out, "regretted") || !strings.Contains(out, "see you at ten") {
 		t.Errorf("an export has %s%s", out, errs)
 	}
 }

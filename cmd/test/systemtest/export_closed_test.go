@@ -28,7 +28,7 @@ func TestExportOmitsTextOfClosedRoom(t *testing.T) {
 	c := useSharedCluster(t, "closing")
 	t.Parallel()
 	sendSecretAndClose(t, c.dir, c.router, "closing")
-	out, errs, code := px("export", "--data", c.dir, "-")
+	out, errs, code := px("export", "--data", c.dir, "--files", "off", "-")
 	if code != 0 || strings.Contains(out, "secret-000001-") || !strings.Contains(out, "tea is ready") || !strings.Contains(out, "closed the room") {
 		t.Errorf("an export has %s%s", out, errs)
 	}

@@ -157,7 +157,7 @@ func (l *mixedLoad) lost() (lost []string) {
 		}
 	}
 	stopCleanly(l.server)
-	export, _, _ := px("export", "--data", l.data(), "-") // A scheduled message is in its room, or in its author's notes.
+	export, _, _ := px("export", "--data", l.data(), "--files", "off", "-") // A scheduled message is in its room, or in its author's notes.
 	for _, a := range l.acked["scheduled"] {
 		if !strings.Contains(export, a.text) {
 			lost = append(lost, a.text)

@@ -65,7 +65,7 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	if out := step("hob", 0, "", "rooms"); strings.ContainsAny(out, "~+@") {
 		t.Errorf("the list has private rooms: %s", out)
 	}
-	if out, _, code := px("export", "--data", c.dir, "-"); code != 0 || !strings.Contains(out, "I am in") || !strings.Contains(out, "fay+gil") {
+	if out, _, code := px("export", "--data", c.dir, "--files", "off", "-"); code != 0 || !strings.Contains(out, "I am in") || !strings.Contains(out, "fay+gil") {
 		t.Errorf("an operator's export exited with %d, and has %d bytes", code, len(out))
 	}
 }

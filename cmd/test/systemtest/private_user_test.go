@@ -34,12 +34,11 @@ func TestPrivateRoomCommandsDefaultToClientUser(t *testing.T) {
 		{"search", "--router", router, board, "plan"},
 	}
 	for _, args := range commands {
-		if out, code := pxInHome(pia, args...); code != exitUsage || !strings.Contains(out, "requires --user") {
+		if out, code := pxInHome(t.TempDir(), args...); code != exitUsage || !strings.Contains(out, "requires --user") {
 			t.Errorf("px %s, of somebody without a name: %d, %s", args, code, out)
 		}
 	}
-	keepUser("pia")
-	for _, args := range commands {
+	for _, args := range commands { // The device's only account is the default.
 		if out, code := pxInHome(pia, args...); code != 0 || args[0] != "send" && !strings.Contains(out, "the plan") {
 			t.Errorf("px %s: %d, %s", args, code, out)
 		}

@@ -128,7 +128,7 @@ func testInviteOnlyRegistrationStopsRaid(t *testing.T, names, guests int) {
 			t.Errorf("a raider cannot read: %+v, %v", page, err)
 		}
 	}
-	if out, errs, code := px("export", "--data", dir, "-"); code != 0 || strings.Contains(out, spamMarker) || strings.Contains(out, "eve-") {
+	if out, errs, code := px("export", "--data", dir, "--files", "off", "-"); code != 0 || strings.Contains(out, spamMarker) || strings.Contains(out, "eve-") {
 		t.Errorf("they have done something: %d, %s\n%s", code, errs, out)
 	}
 }
@@ -210,7 +210,7 @@ func testPurgeUndoesRaid(t *testing.T, rooms, people, names, guests int) {
 	}
 	r.connectAll(names, guests)
 	export := func() string {
-		out, errs, code := px("export", "--data", dir, "-")
+		out, errs, code := px("export", "--data", dir, "--files", "off", "-")
 		if code != 0 {
 			t.Fatalf("px export: %d, %s", code, errs)
 		}

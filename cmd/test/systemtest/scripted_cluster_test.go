@@ -64,7 +64,7 @@ func (s *scripted) eventually(line, want string) {
 // stored returns everything that the cluster has stored.
 func (s *scripted) stored() string {
 	s.t.Helper()
-	out, errs, code := px("export", "--data", s.dir, "-")
+	out, errs, code := px("export", "--data", s.dir, "--files", "off", "-")
 	if code != 0 {
 		s.t.Fatalf("px export: %d, %s", code, errs)
 	}

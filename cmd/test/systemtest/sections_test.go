@@ -62,7 +62,7 @@ func TestSectionsArePrivateExportedAndErased(t *testing.T) {
 	}
 	c.admin("user delete", "--yes", "ada")
 	await(t, "the erasure of both names", func() bool {
-		out, _, code := px("export", "--data", c.dir, "-")
+		out, _, code := px("export", "--data", c.dir, "--files", "off", "-")
 		return code == 0 && !strings.Contains(out, "Next job") && !strings.Contains(out, "Job hunt")
 	})
 }

@@ -324,7 +324,7 @@ func checkTypingDuringOutage(t *testing.T, c *cluster, h, other *sshHost) {
 	first.end(syscall.SIGKILL)
 	shard.signal(syscall.SIGCONT)
 	// An earlier login would find no draft, and could save its own state last.
-	awaitOutput(t, t.TempDir(), 0, "half a thought", "export", "--data", c.dir, "-")
+	awaitOutput(t, t.TempDir(), 0, "half a thought", "export", "--data", c.dir, "--files", "off", "-")
 	second := term.open("second", 80, 24, "exec "+strings.Join(other.ssh("kit", key), " "))
 	second.seeText("kit ▸ half a thought")
 	second.see("the message, which is stored", func(screen string) bool {

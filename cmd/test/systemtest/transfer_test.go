@@ -29,7 +29,7 @@ func TestExportOfARunningClusterAndImport(t *testing.T) {
 	if code != 0 || !strings.HasPrefix(errs, "exported ") || !strings.Contains(errs, " 3 records") {
 		t.Fatalf("export exited with %d: %s", code, errs)
 	}
-	out, _, code := px("export", "--data", dir, "-")
+	out, _, code := px("export", "--data", dir, "--files", "off", "-")
 	if b, err := os.ReadFile(file); code != 0 || err != nil || string(b) != out {
 		t.Errorf("to standard output: %d, %v, %d bytes, and %d in the file", code, err, len(out), len(b))
 	}
@@ -115,7 +115,7 @@ func TestInterruptedExportToStdoutIsReportedIncomplete(t *testing.T) {
 	defer out.Close()
 	defer stdout.Close()
 	var errs bytes.Buffer
-	cmd := exec.Command(pxBinary(), "export", "--data", c.dir, "-")
+	cmd := exec.Command(pxBinary(), "export", "--data", c.dir, "--files", "off", "-")
 	cmd.Stdout, cmd.Stderr = stdout, &errs
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -220,7 +220,7 @@ func testPushInFirefox(t *testing.T, reloads int) {
 		p.must(p.navigate(url))
 		p.await(isSubscribed)
 	}
-	backup, _ := mustPx(t, 0, "export", "--data", dir, "-")
+	backup, _ := mustPx(t, 0, "export", "--data", dir, "--files", "off", "-")
 	if records := strings.Count(backup, "webpush:"); records != 1 || service.subscriptions.Load() != 1 {
 		t.Errorf("after the reloads, %d records have one of %d subscriptions, want 1 of 1", records, service.subscriptions.Load())
 	}
@@ -257,7 +257,7 @@ func testPushInFirefox(t *testing.T, reloads int) {
 	p.must(p.navigate(url + "/#general"))
 	await(t, "the room's notification to close", func() bool { return !strings.Contains(p.notifications(), "#general") })
 	await(t, "a new subscription", func() bool {
-		backup, _, _ := px("export", "--data", dir, "-")
+		backup, _, _ := px("export", "--data", dir, "--files", "off", "-")
 		return strings.Contains(backup, *service.channel.Load()) && service.subscriptions.Load() == 2
 	})
 	closePage()
