@@ -28,8 +28,9 @@ var factRules = map[string]factRule{
 	FactUntil:         {value: checkExpiry, ending: CheckUserName},
 	FactPinnedMessage: {value: checkPin},
 
-	schedule.Prefix:     {isPersonal: true, value: checkScheduled},
-	schedule.StepPrefix: {value: func(f Fact) error { return CheckDescription(f.Value) }, ending: CheckUserName},
+	schedule.Prefix:       {isPersonal: true, value: checkScheduled},
+	schedule.SeriesPrefix: {isPersonal: true, value: checkScheduled},
+	schedule.StepPrefix:   {value: func(f Fact) error { return CheckDescription(f.Value) }, ending: CheckUserName},
 
 	FactAway:         {isPersonal: true, value: oneOf("", "yes")},
 	FactFollow:       {isPersonal: true, value: checkThreadChoice},
@@ -258,9 +259,11 @@ func checkScheduled(f Fact) error {
 	entry, ok := schedule.Parse(f.Key, f.Value)
 	switch {
 	case !ok || entry.Due < 0 || entry.Due > MaxSeq || entry.ReplyTo > MaxSeq:
-		return errorf(CodeBadField, `%q must be named "scheduled.SEQ", and be a scheduled message in JSON`, truncateForError(f.Key))
+		return errorf(CodeBadField, `%q must be named "scheduled.SEQ" or "repeating.SEQ", and be such an entry in JSON`, truncateForError(f.Key))
 	case f.Value == "":
 		return nil
+	case entry.IsReminder() && entry.ReplyTo == 0 && entry.ReplyUser == "":
+		return checkPrivateRoom(entry.Notes)
 	case IsPersonal(entry.Room):
 		return errorf(CodeBadRoom, "a message cannot be scheduled for a personal room")
 	case entry.ReplyTo != 0 || entry.ReplyUser != "":

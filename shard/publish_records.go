@@ -141,7 +141,7 @@ func (p *partition) applyToShard(r *openRoom, rec *roomlog.Record) {
 	switch fact, _ := rec.Fact(); {
 	case fact.Key == comms.FactKeeps:
 		p.retention.next = time.Time{} // Apply the new retention period at once.
-	case strings.HasPrefix(fact.Key, later.Prefix), strings.HasPrefix(fact.Key, schedule.Prefix):
+	case strings.HasPrefix(fact.Key, later.Prefix), schedule.IsKey(fact.Key):
 		p.server.scheduler.Reread(p.id)
 	case roles.IsKey(fact.Key), strings.HasPrefix(fact.Key, comms.FactUntil):
 		r.announceAudience()

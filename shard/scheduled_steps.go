@@ -33,7 +33,7 @@ func (req request) runScheduledStep(c comms.SetFact) {
 		err = scheduler.ErrNotSending
 	case schedule.Step(step) == schedule.Post:
 		err = req.actor.postScheduled(s.ctx, entry)
-	case schedule.Step(step) == schedule.DeleteNote:
+	case schedule.Step(step) == schedule.DeleteNote && !entry.IsSeries():
 		var isPosted bool
 		if isPosted, err = s.scheduler.IsNotePosted(s.ctx, user, entry); isPosted {
 			deletion := comms.DeletionOf(entry.Seq)

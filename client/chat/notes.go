@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/later"
+	"positivity-exchange/comms/schedule"
 )
 
 // This file implements "/remind me to TEXT TIME". A reminder refers to a stored message, so the text is first posted in
@@ -19,7 +20,7 @@ import (
 // change its ID.
 type waitingNote struct {
 	record client.Pending
-	due    time.Time
+	when   command.When
 	end    func(error) // see keepUntilConfirmed
 }
 
@@ -61,11 +62,16 @@ func (s *outgoingRunner) Remind(note command.Note) bool {
 }
 
 func (c *Controller) postNote(program command.Program, room string, note command.Note, end func(error)) bool {
+	var err error
+	if note.Repeat, err = inZone(note.Repeat, c.ZoneName()); err != nil {
+		program.Say("%v", err)
+		return false
+	}
 	record := client.Pending{Room: room, Kind: comms.KindMessage, Content: note.Text}
 	if !program.Share(record) {
 		return false
 	}
-	c.notes = append(c.notes, waitingNote{record, note.Due, end})
+	c.notes = append(c.notes, waitingNote{record, note.When, end})
 	return true
 }
 
@@ -77,15 +83,23 @@ func (c *Controller) remindOfNote(m client.Message) {
 	}
 	note, s := c.notes[i], c.session
 	c.notes = slices.Delete(c.notes, i, i+1)
-	entry := later.Entry{Room: m.Room, Seq: m.Seq, Sent: m.Time, Due: note.due.UnixMilli()}
+	entry := later.Entry{Room: m.Room, Seq: m.Seq, Sent: m.Time, Due: note.when.Due.UnixMilli()}
+	fact, notice := comms.Fact{Key: entry.Key(), Value: entry.Value()}, c.reminderNotice(note.when.Due)
+	series := schedule.Entry{
+		Seq: m.Seq, Notes: m.Room, NoteTime: m.Time, Due: entry.Due, Repeat: note.when.Repeat, Stage: schedule.Waiting, If: schedule.IfNew,
+	}
+	if series.IsSeries() {
+		fact = comms.Fact{Key: series.Key(), Value: series.Value()}
+		notice += ", repeats " + series.Repeat.String() + c.st.Advice("; /schedule lists and cancels it", "; cancel it in Send later")
+	}
 	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
-		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: entry.Key(), Value: entry.Value()})
+		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
 		return func() {
 			note.end(err)
 			if err != nil {
 				c.Fail("the note is saved, but has no reminder: %s", c.errorText(err))
 			} else {
-				c.Say("%s", c.reminderNotice(note.due))
+				c.Say("%s", notice)
 			}
 		}
 	})

@@ -77,7 +77,7 @@ func (c *Controller) resumeScheduling(room string) {
 func (c *commands) scheduler(st state.State) Scheduler {
 	st.Now = c.opts.Now()
 	s := c.session
-	sc := Scheduler{State: st, Zone: c.Location(), Clock: c.ClockLayout(), Effects: c.effects}
+	sc := Scheduler{State: st, Zone: c.Location(), ZoneName: c.ZoneName(), Clock: c.ClockLayout(), Effects: c.effects}
 	sc.Join = func(notes string) {
 		if c.session == s {
 			*c.st = c.st.WithMembers(notes, []string{c.st.User})

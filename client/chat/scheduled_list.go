@@ -51,8 +51,7 @@ func (c *Controller) ScheduledRows(clock string) (rows []ScheduledRow) {
 	for _, entry := range c.st.Personal.Scheduled() {
 		row := ScheduledRow{Entry: entry, Status: c.st.DescribeScheduled(entry, c.DueFormat(command.WithZone(clock)))}
 		if note := c.list(known, state.MessageLink{Room: entry.Notes, Seq: entry.Seq}); note.isLoaded {
-			reminder, _ := entry.Reminder(time.Time{})
-			rec := state.KeptMessage(reminder, note.record)
+			rec := state.KeptMessage(entry.Reminder(time.Time{}), note.record)
 			row.Text, row.IsLoaded = rec.Content, true
 			row.HasNote = rec.User != "" && rec.Fields.Change() != comms.ChangeDeleted
 		}

@@ -28,7 +28,7 @@ func (r Resolver) resolveLater(line syntax.Parsed, sight pending.Sight) (intent 
 	}
 	now := r.State.Now.In(r.Zone)
 	// The time comes first, because a narrow screen cuts off the end.
-	switch due, err := timetext.Future(when, now); {
+	switch due, err := parseWhen(when, now); {
 	case intent.Seq == 0:
 	case when == "":
 		intent.Does = "Keep for later:" + intent.Does
@@ -41,7 +41,7 @@ func (r Resolver) resolveLater(line syntax.Parsed, sight pending.Sight) (intent 
 	case err != nil:
 		return refusal("%v", err)
 	default:
-		intent.Does = "Remind you " + FormatDue(due, now, r.Clock) + " of" + intent.Does
+		intent.Does = "Remind you " + due.describe(now, r.Clock) + " of" + intent.Does
 	}
 	return intent
 }
@@ -65,6 +65,13 @@ func runLater(s Program, args string) bool {
 	case room != st.Active || !l.IsMessage():
 		s.Say("only a message can be kept for later; usage: /later [#NUMBER] [TIME]")
 		return false
+	case timetext.IsRepetition(when): // A series requires a note, so that links to the message.
+		due, err := parseWhen(when, s.Now())
+		if err != nil {
+			s.Say("%v", err)
+			return false
+		}
+		return s.Remind(Note{linktext.Permalink("", room, l.Seq), due, "/later " + args})
 	}
 	return s.Keep(later.Entry{Room: room, Seq: l.Seq, Sent: l.Time}, when)
 }
@@ -72,7 +79,7 @@ func runLater(s Program, args string) bool {
 // Note is a text of which the user wants to be reminded.
 type Note struct {
 	Text string
-	Due  time.Time
+	When
 	Line string // the command, which is listed as not sent if it fails
 }
 
@@ -101,12 +108,14 @@ func parseNote(args string, now time.Time) (Note, error) {
 		rest, when = timetext.CutEnd(text, now)
 	}
 	switch {
+	case timetext.IsRepetition(when) && !timetext.IsTime(when, now):
+		return Note{}, timetext.ErrRepetition
 	case comms.IsBlank(rest) || !timetext.IsTime(when, now):
 		return Note{}, errNoteUsage
 	case timetext.IsUnclear(when, rest, now), isLast && timetext.EndsInPart(rest):
 		return Note{}, errUnclearTime
 	}
-	due, err := timetext.Future(when, now)
+	due, err := parseWhen(when, now)
 	return Note{text, due, "/remind " + args}, err
 }
 
@@ -123,7 +132,7 @@ func (r Resolver) resolveRemind(line syntax.Parsed, sight pending.Sight) pending
 	case r.IsOffline:
 		return refusal("a reminder requires a connection; try again after reconnecting")
 	}
-	return pending.Intent{Does: "Remind you " + FormatDue(note.Due, now, r.Clock) + " with a private note: " + quote(note.Text)}
+	return pending.Intent{Does: "Remind you " + note.describe(now, r.Clock) + " with a private note: " + quote(note.Text)}
 }
 
 // runRemind implements /remind.

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/client/state/pending"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/schedule"
 )
 
 // This file parses and describes /schedule. Package chat has its requests.
@@ -25,6 +26,7 @@ const (
 	ScheduleEdit   ScheduleAction = "edit"
 	ScheduleMove   ScheduleAction = "move"
 	ScheduleSend   ScheduleAction = "send"
+	ScheduleResume ScheduleAction = "resume"
 	ScheduleCancel ScheduleAction = "cancel"
 )
 
@@ -32,12 +34,36 @@ const (
 type ScheduleLine struct {
 	Action ScheduleAction
 	Seq    uint64 // the number of a scheduled message
+	When
+	Text string
+}
+
+// When is the time of a message or a reminder.
+type When struct {
 	Due    time.Time
-	Text   string
+	Repeat schedule.Rule // lacks the name of its zone, which only package chat knows
+}
+
+// describe returns a text such as "today 15:00 and every day at 15:00".
+func (w When) describe(now time.Time, clock string) string {
+	if (w.Repeat == schedule.Rule{}) {
+		return FormatDue(w.Due, now, clock)
+	}
+	return FormatDue(w.Due, now, clock) + " and " + w.Repeat.String()
+}
+
+// parseWhen parses a time or a repetition.
+func parseWhen(text string, now time.Time) (w When, err error) {
+	if timetext.IsRepetition(text) {
+		w.Repeat, w.Due, err = timetext.Repetition(text, now)
+	} else {
+		w.Due, err = timetext.Future(text, now)
+	}
+	return w, err
 }
 
 // ScheduleHint lists the commands that change a scheduled message.
-const ScheduleHint = "/schedule edit NUMBER TEXT, move NUMBER TIME, send NUMBER or cancel NUMBER"
+const ScheduleHint = "/schedule edit NUMBER TEXT, move NUMBER TIME, send NUMBER, resume NUMBER or cancel NUMBER"
 
 var (
 	// ErrScheduleUsage rejects a new message that has no text. The user may be about to enter that as the next line.
@@ -64,13 +90,13 @@ func ParseSchedule(args string, now time.Time) (line ScheduleLine, err error) {
 	switch line.Action {
 	case "", ScheduleList:
 		return ScheduleLine{Action: ScheduleList}, nil
-	case ScheduleSend, ScheduleCancel, ScheduleMove, ScheduleEdit:
+	case ScheduleSend, ScheduleResume, ScheduleCancel, ScheduleMove, ScheduleEdit:
 		return parseScheduleChange(line.Action, strings.TrimSpace(rest), now)
 	}
 	return parseNewSchedule(args, now)
 }
 
-// parseScheduleChange parses what follows an action. "move" and "send" may end in ": TEXT", which replaces the text first.
+// parseScheduleChange parses what follows an action. "move", "send" and "resume" may end in ": TEXT", which replaces the text first.
 func parseScheduleChange(action ScheduleAction, args string, now time.Time) (line ScheduleLine, err error) {
 	text, hasText := "", false
 	if separator := timeEnd.FindString(args); action == ScheduleEdit {
@@ -89,7 +115,7 @@ func parseScheduleChange(action ScheduleAction, args string, now time.Time) (lin
 		return line, errors.New("usage: " + ScheduleHint)
 	}
 	if action == ScheduleMove {
-		line.Due, err = parseDue(strings.TrimPrefix(when, "to "), now)
+		line.When, err = parseDue(strings.TrimPrefix(when, "to "), now)
 	}
 	if err == nil && hasText {
 		line.Text, err = scheduledText(text)
@@ -105,7 +131,7 @@ func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error)
 	if separator == "" {
 		return line, ErrScheduleUsage
 	}
-	if line.Due, err = parseDue(when, now); err != nil {
+	if line.When, err = parseDue(when, now); err != nil {
 		return line, err
 	}
 	if separator == ": " && syntax.LooksLikeCommand(text) {
@@ -116,8 +142,8 @@ func parseNewSchedule(args string, now time.Time) (line ScheduleLine, err error)
 }
 
 // parseDue parses the time of a scheduled message.
-func parseDue(when string, now time.Time) (time.Time, error) {
-	due, err := timetext.Future(when, now)
+func parseDue(when string, now time.Time) (When, error) {
+	due, err := parseWhen(when, now)
 	if errors.Is(err, timetext.ErrSyntax) {
 		err = fmt.Errorf("cannot read %s as a time; try tomorrow 9am, mon 14:30 or 2h, without a time zone", quote(when))
 	}
@@ -144,7 +170,7 @@ func (r Resolver) resolveSchedule(args string) pending.Intent {
 	if err != nil {
 		return pending.Intent{Does: err.Error()} // Run rejects the line, which then stays in the input.
 	}
-	due, place := FormatDue(line.Due, now, r.Clock), r.place()
+	due, place := line.describe(now, r.Clock), r.place()
 	if r.State.Current().Thread.Root != 0 {
 		place = "this thread"
 	}
@@ -154,9 +180,10 @@ func (r Resolver) resolveSchedule(args string) pending.Intent {
 		ScheduleEdit:   fmt.Sprint("Replace the text of scheduled message ", line.Seq),
 		ScheduleMove:   fmt.Sprint("Send scheduled message ", line.Seq, " ", due),
 		ScheduleSend:   fmt.Sprint("Send scheduled message ", line.Seq, " now"),
+		ScheduleResume: fmt.Sprint("Resume repeating message ", line.Seq),
 		ScheduleCancel: fmt.Sprint("Cancel scheduled message ", line.Seq),
 	}[line.Action]
-	if line.Text != "" && (line.Action == ScheduleMove || line.Action == ScheduleSend) {
+	if line.Text != "" && line.Action != ScheduleNew && line.Action != ScheduleEdit {
 		does += ", with the text " + quote(line.Text)
 	}
 	return pending.Intent{Does: does}

@@ -216,7 +216,7 @@ func (s State) WithFact(fact comms.Fact) State {
 	if strings.HasPrefix(fact.Key, later.Prefix) {
 		s.Personal.later = s.Personal.findLater()
 	}
-	if strings.HasPrefix(fact.Key, schedule.Prefix) {
+	if schedule.IsKey(fact.Key) {
 		s.Personal.scheduled = s.Personal.findScheduled()
 	}
 	if room, is := strings.CutPrefix(fact.Key, comms.FactJoined); is {

@@ -28,8 +28,7 @@ func (p Personal) findScheduled() (entries []schedule.Entry) {
 
 // ScheduledNote returns the entry of the unsent scheduled message whose text is a given message.
 func (p Personal) ScheduledNote(room string, seq uint64) (entry schedule.Entry, isScheduled bool) {
-	key := schedule.Entry{Seq: seq}.Key()
-	entry, _ = schedule.Parse(key, p.Value(key))
+	entry = schedule.Lookup(p.Value, seq)
 	return entry, entry.IsUnsent() && entry.Notes == room
 }
 
@@ -49,6 +48,12 @@ func (s State) ReturnNotice(reminder later.Entry) string {
 	if !isScheduled || reason == "" {
 		return ""
 	}
+	if entry.IsReminder() {
+		return "your repeating reminder is paused: " + reason
+	}
+	if entry.IsSeries() {
+		return "your repeating message to " + s.Label(entry.Room) + " was not sent, and is paused: " + reason
+	}
 	return "your scheduled message to " + s.Label(entry.Room) + " was not sent: " + reason
 }
 
@@ -59,12 +64,32 @@ func (s State) DescribeScheduled(entry schedule.Entry, formatDue func(time.Time)
 		place = "a thread of " + place
 	}
 	switch reason := s.ReturnReason(entry); {
+	case entry.IsSeries():
+		return describeSeries(entry, place, reason, formatDue)
 	case reason != "":
 		return "Not sent to " + place + ": " + reason
 	case entry.Stage == schedule.Sending:
 		return "Being sent to " + place
 	}
 	return "Scheduled for " + formatDue(time.UnixMilli(entry.Due)) + " to " + place
+}
+
+// describeSeries returns the state of a series. What changes comes first, because a narrow screen cuts off the end.
+func describeSeries(entry schedule.Entry, place, reason string, formatDue func(time.Time) string) string {
+	kind, rule := "Scheduled for ", " to "+place+", repeats "+entry.Repeat.String()
+	if entry.IsReminder() {
+		kind, rule = "Reminder for ", ", repeats "+entry.Repeat.String()
+	}
+	text := kind + formatDue(time.UnixMilli(entry.Due)) + rule
+	if reason != "" {
+		text = "Paused: " + reason + "; was due " + formatDue(time.UnixMilli(entry.Due)) + rule
+	}
+	if last := formatDue(time.UnixMilli(entry.LastSkipped)); entry.Skipped == 1 {
+		text += "; skipped " + last + " as too late"
+	} else if entry.Skipped > 1 {
+		text += fmt.Sprint("; skipped ", entry.Skipped, " as too late, the last for ", last)
+	}
+	return text
 }
 
 // ScheduledMark returns the description of the scheduled message whose text is a record of a room, or "". Every view of
@@ -81,7 +106,7 @@ func (s State) ScheduledMark(room string, rec comms.Record, formatDue func(time.
 // scheduledFor returns the scheduled messages of a room, or only those of a thread unless root is 0.
 func (s State) scheduledFor(room string, root uint64) (entries []schedule.Entry) {
 	for _, entry := range s.Personal.scheduled {
-		if entry.Room == room && (root == 0 || entry.ReplyTo == root) {
+		if entry.Room == room && !entry.IsReminder() && (root == 0 || entry.ReplyTo == root) {
 			entries = append(entries, entry)
 		}
 	}
@@ -111,7 +136,9 @@ func (s State) ScheduledLine(root uint64, formatDue func(time.Time) string) stri
 }
 
 // WillBePosted reports whether the server is yet to post an entry's message.
-func (s State) WillBePosted(entry schedule.Entry) bool { return s.ReturnReason(entry) == "" }
+func (s State) WillBePosted(entry schedule.Entry) bool {
+	return entry.WillPost() && s.ReturnReason(entry) == ""
+}
 
 // ScheduledAfterLeaving returns the notice for a user who leaves a room, or "" if nothing is scheduled there.
 func (s State) ScheduledAfterLeaving(room string) string {

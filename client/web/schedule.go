@@ -46,7 +46,7 @@ func (s *session) schedulePanel() schedulePanel {
 		row.Status = access.ForBrowser(row.Status)
 		panel.Rows = append(panel.Rows, scheduledRow{
 			ScheduledRow: row, Day: due.Format(time.DateOnly), Time: due.Format("15:04"),
-			IsReturned: !s.st.WillBePosted(row.Entry), IsSending: row.Stage == schedule.Sending,
+			IsReturned: s.st.ReturnReason(row.Entry) != "", IsSending: row.Stage == schedule.Sending,
 		})
 	}
 	return panel

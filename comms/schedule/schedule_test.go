@@ -47,7 +47,7 @@ func TestChange(t *testing.T) {
 // After a rollback, the user may send the returned note by hand. A later upgrade must not send it as well.
 func TestReminderFollowsTheLastChanceToSend(t *testing.T) {
 	entry := Entry{Due: 5000, Stage: Waiting}
-	reminder, _ := entry.Reminder(time.Time{})
+	reminder := entry.Reminder(time.Time{})
 	if got := entry.Obstacle(time.UnixMilli(reminder.Due), Storage{}); got != ReasonLate {
 		t.Errorf("got the obstacle %q, want %q", got, ReasonLate)
 	}
@@ -78,9 +78,11 @@ func TestOnlyARestoreReturnsAMessage(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add("scheduled.7", Entry{Notes: "n", Room: "tea", Due: 5, Stage: Returned, Reason: "<why>"}.Value())
 	f.Add("scheduled.07", "null")
+	f.Add("repeating.7", `{"stage":"waiting","repeat":"mon,thu 09:30 Europe/Berlin"}`)
+	f.Add("scheduled.7", `{"stage":"waiting","repeat":"31 09:30 UTC"}`)
 	f.Fuzz(func(t *testing.T, key, value string) {
 		entry, ok := Parse(key, value)
-		if again, _ := Parse(entry.Key(), entry.Value()); ok && (again != entry || entry.Key() != key) {
+		if again, _ := Parse(entry.Key(), entry.Value()); ok && (again != entry || (value != "" && entry.Key() != key)) {
 			t.Errorf("got %+v, want %+v", again, entry)
 		}
 	})

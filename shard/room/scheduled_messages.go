@@ -22,48 +22,63 @@ var errTooManyScheduled = &comms.Error{
 	Message: fmt.Sprintf("you can have at most %d scheduled messages; cancel some first", schedule.Max),
 }
 
-// ScheduledChanges returns the changes that record a cancellation, replace an entry of this personal room with the result
-// of decide, and update the entry's reminder. The caller queues them together. answer receives the outcome.
+// ScheduledChanges returns the changes that replace an entry of this personal room with the result of decide. The caller
+// queues them together. answer receives the outcome.
 func (r *Room) ScheduledChanges(
 	seq uint64, now time.Time, decide func(stored schedule.Entry) (schedule.Entry, error), answer func(error),
-) []*Change {
-	var next schedule.Entry
+) (changes []*Change) {
+	var facts scheduledFacts
 	var failure error
-	noteFailure := func(err error) { failure = cmp.Or(failure, err) }
-	set := func(fact comms.Fact, record *roomlog.Record) bool {
-		record.Content = r.settingRecordContent(&Person{User: record.User}, fact, now)
-		return record.Content != "" && !r.facts.Closed()
-	}
-	// The cancellation comes first. If the room moves between the changes, the client repeats its request, which could
-	// not record the cancellation of an entry that is gone already.
-	cancellation := &Change{
-		Decide: func(record *roomlog.Record) (bool, error) {
-			stored := schedule.Find(r.facts.Set, seq)
-			next, failure = decide(stored) // It may count against a rate limit, so it runs only once.
-			isCancelled := failure == nil && stored.IsUnsent() && next.Stage == schedule.Absent
-			newest := max(stored.NoteTime, r.facts.newestCancelled())
-			return isCancelled && set(comms.Fact{Key: schedule.CancelledKey, Value: fmt.Sprint(newest)}, record), nil
-		},
-		Answer: noteFailure,
-	}
-	entry := &Change{
-		Decide: func(record *roomlog.Record) (bool, error) {
-			return failure == nil && set(comms.Fact{Key: next.Key(), Value: next.Value()}, record), failure
-		},
-		Answer: noteFailure,
-	}
-	reminder := &Change{
-		Decide: func(record *roomlog.Record) (bool, error) {
-			kept, isWanted := next.Reminder(now)
-			fact := comms.Fact{Key: kept.Key()}
-			if isWanted {
-				fact.Value = kept.Value()
+	for i := range facts {
+		decideFact := func(record *roomlog.Record) (bool, error) {
+			if i == 0 { // decide may count against a rate limit, so it runs only once.
+				stored := schedule.Find(r.facts.Set, seq)
+				var next schedule.Entry
+				next, failure = decide(stored)
+				facts = r.facts.replacingScheduled(stored, next, now)
 			}
-			return failure == nil && set(fact, record), nil
-		},
-		Answer: func(err error) { answer(cmp.Or(failure, err)) },
+			if failure != nil || facts[i].Key == "" {
+				return false, nil
+			}
+			record.Content = r.settingRecordContent(&Person{User: record.User}, facts[i], now)
+			return record.Content != "" && !r.facts.Closed(), nil
+		}
+		noteOutcome := func(err error) {
+			if failure = cmp.Or(failure, err); i == len(facts)-1 {
+				answer(failure)
+			}
+		}
+		changes = append(changes, &Change{Decide: decideFact, Answer: noteOutcome})
 	}
-	return []*Change{cancellation, entry, reminder}
+	return changes
+}
+
+// scheduledFacts are the facts that replace an entry. Those without a key are skipped.
+type scheduledFacts [3]comms.Fact
+
+// replacingScheduled returns the facts that replace stored with next. If the room moves between them, the request is
+// repeated only while the entry is unchanged, so what must not be lost comes before the entry.
+func (f *Facts) replacingScheduled(stored, next schedule.Entry, now time.Time) scheduledFacts {
+	entry := comms.Fact{Key: next.Key(), Value: next.Value()}
+	kept := next.Reminder(now)
+	reminder := comms.Fact{Key: kept.Key()}
+	if next.IsUnsent() {
+		reminder.Value = kept.Value()
+	}
+	switch {
+	case next.Occurred != 0:
+		return scheduledFacts{reminder, entry}
+	case next.IsReminder() && next.Stage != schedule.Returned: // The last occurrence stays until the user is done with it.
+		reminder = comms.Fact{}
+	}
+	switch {
+	case stored.IsUnsent() && next.Stage == schedule.Absent:
+		newest := max(stored.NoteTime, f.newestCancelled())
+		return scheduledFacts{{Key: schedule.CancelledKey, Value: fmt.Sprint(newest)}, entry, reminder}
+	case stored.Key() != next.Key(): // A note must never have two entries.
+		return scheduledFacts{{Key: stored.Key()}, entry, reminder}
+	}
+	return scheduledFacts{entry, reminder}
 }
 
 // DecideScheduled checks a user's request to schedule, change or cancel a message, and returns the new entry.
@@ -92,8 +107,7 @@ func (f *Facts) rejectScheduledReminder(fact comms.Fact) error {
 	}
 	seq, _ := strconv.ParseUint(fact.Key[strings.LastIndex(fact.Key, ".")+1:], 10, 64)
 	entry := schedule.Find(f.Set, seq)
-	reminder, isUnsent := entry.Reminder(time.Time{})
-	if !isUnsent || entry.Stage == schedule.Returned || reminder.Key() != fact.Key {
+	if !entry.WillPost() || entry.Reminder(time.Time{}).Key() != fact.Key {
 		return nil
 	}
 	return NotAllowed("this message is scheduled; move or cancel it with /schedule or Send later")

@@ -24,14 +24,14 @@ const (
 		`غد[اً]*|بكرة|يوم|ال(?:أحد|[اإ]ثنين|ثلاثاء|أربعاء|خميس|جمعة|سبت|أسبوع)`
 	unspacedDayPattern = `\pN+ ?[日月号일월]|明[日後天]|来[週月]|曜|あした|星期|내일|요일`
 	// joiningPattern matches the words that change the meaning of a time after them.
-	joiningPattern = `the|this|next|last|every|each|daily|weekly|monthly|after|before|past|for|to|by|until|from|sat|sun|` +
+	joiningPattern = `the|this|next|last|every(?: other| \d\S*)?|each|except|daily|weekly|monthly|after|before|past|for|to|by|until|from|sat|sun|` +
 		`(?:in|on) \S*\d\.?|in(?: \S+){1,3} (?:minute|hour)s?`
 )
 
 var (
 	namesDay   = regexp.MustCompile(`\b(?:` + dayPattern + `)\b`)
 	namesHour  = regexp.MustCompile(`\b(?:` + hourPattern + `)\b`)
-	endsInPart = regexp.MustCompile(`(?:^| )(?:` + dayPattern + `|` + hourPattern + `|` + joiningPattern + `),?$`)
+	endsInPart = regexp.MustCompile(`(?:^| )(?:` + dayPattern + `|` + hourPattern + `|` + joiningPattern + `)(?: and| of)?,?$`)
 	// namesForeignDay matches the dates of other languages, which px does not parse.
 	namesForeignDay = regexp.MustCompile(`(?:^|[^\pL\d.])(?:` + foreignDayPattern + `)(?:$|[^\pL\d])|` + unspacedDayPattern)
 	// ordinaryWord matches the start of a time that is more likely a part of the sentence, as in "where he sat".
@@ -41,7 +41,7 @@ var (
 
 // CutEnd splits a sentence before its longest end that is a time. when is empty if there is none.
 func CutEnd(sentence string, now time.Time) (rest, when string) {
-	const maxTimeWords = 8
+	const maxTimeWords = 14
 	gaps := spaces.FindAllStringIndex(sentence, -1)
 	for _, gap := range gaps[max(0, len(gaps)-maxTimeWords):] {
 		when := strings.TrimRight(sentence[gap[1]:], ".!")
@@ -57,8 +57,11 @@ func EndsInPart(text string) bool { return endsInPart.MatchString(normalize(text
 
 // IsUnclear reports whether a time lacks a day or an hour that the rest of its sentence names.
 func IsUnclear(when, rest string, now time.Time) bool {
-	when, _ = simplify(when, now)
 	rest = normalize(rest)
+	if IsRepetition(when) {
+		return !namesHour.MatchString(normalize(when)) && namesHour.MatchString(rest)
+	}
+	when, _ = simplify(when, now)
 	if _, delay, ok := parseDelay(strings.TrimPrefix(when, "in ")); ok && delay > 0 {
 		return false
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"positivity-exchange/comms/schedule"
 )
 
 // morning is the hour of a future time that names only a day.
@@ -73,8 +75,12 @@ func Past(text string, now time.Time) (time.Time, error) {
 	return read(strings.TrimSuffix(text, " ago"), weekday, now, -1)
 }
 
-// IsTime reports whether all of text is a time, with only the prepositions that fit it.
+// IsTime reports whether all of text is a time or a repetition, with only the prepositions that fit it.
 func IsTime(text string, now time.Time) bool {
+	if IsRepetition(text) {
+		_, _, err := Repetition(text, now)
+		return !errors.Is(err, ErrRepetition) && !errors.Is(err, ErrSyntax)
+	}
 	text, _ = simplify(text, now)
 	_, ok := parse(text, now, 1)
 	return ok
@@ -114,7 +120,7 @@ func parse(text string, now time.Time, direction int) (time.Time, bool) {
 		clock = morning * 60
 	}
 	on := func(date time.Time) time.Time {
-		return atClock(date, clock, now.Location())
+		return schedule.AtClock(date, clock, now.Location())
 	}
 	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC) // UTC has every day's midnight.
 	if days, rest, ok := parseDelay(strings.TrimPrefix(day, "in ")); ok && rest == 0 {
@@ -142,17 +148,6 @@ func parse(text string, now time.Time, direction int) (time.Time, bool) {
 		}
 	}
 	return time.Time{}, false
-}
-
-// atClock returns a time on a day. clock is in minutes. A time that daylight saving time skips moves forward in every zone,
-// whereas time.Date moves it back in zones west of UTC.
-func atClock(date time.Time, clock int, zone *time.Location) time.Time {
-	const minutesPerDay, longestGap = 24 * 60, 2 * 60
-	t := time.Date(date.Year(), date.Month(), date.Day(), 0, clock, 0, 0, zone)
-	if early := (clock - t.Hour()*60 - t.Minute() + minutesPerDay) % minutesPerDay; early <= longestGap {
-		return t.Add(time.Duration(early) * time.Minute)
-	}
-	return t
 }
 
 // parseDelay parses a text such as "90m" or "1 day and 2 hours". Days are separate, because they keep the time of day

@@ -103,11 +103,11 @@ export const escapePaste = text => /^\/(?!\p{L})/u.test(text) && (isIncomplete(t
 export const isSchedule = text => commandIn(text)?.standard === 'schedule'
 
 /** @param {string} text is a /schedule with a new message */
-export const schedulesMessage = text => isSchedule(text) && !/^\S+( +(list|edit|move|send|cancel)\b|\s*$)/.test(text)
+export const schedulesMessage = text => isSchedule(text) && !/^\S+( +(list|edit|move|send|resume|cancel)\b|\s*$)/.test(text)
 
 /** @param {string} text */
 export function isRepeatable(text) {
-	if (isSchedule(text)) return !/^\S+ +(move|send) /.test(text) // These could undo another device's change.
+	if (isSchedule(text)) return !/^\S+ +(move|send|resume) /.test(text) // These could undo another device's change.
 	return ['again', 'dm'].includes(kindOf(text)) || !!changeIn(text)?.text || !!changeIn(text)?.seq
 }
 

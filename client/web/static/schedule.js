@@ -36,10 +36,13 @@ function draftText() {
 }
 
 /** @param {Element} parent */
-const fieldsOf = parent => /** @type {HTMLInputElement[]} */ (findAll(parent, 'input, textarea'))
+const fieldsOf = parent => /** @type {(HTMLInputElement | HTMLSelectElement)[]} */ (findAll(parent, 'input, textarea, select'))
 
-/** @param {HTMLInputElement} field */
-const isChanged = field => field.value !== field.defaultValue
+/** @param {HTMLInputElement | HTMLSelectElement} field */
+const isChanged = field => field instanceof HTMLSelectElement ? field.selectedIndex > 0 : field.value !== field.defaultValue
+
+/** @param {(HTMLInputElement | HTMLSelectElement)[]} fields the day, the time and the repetition */
+const timeIn = fields => fields.map(field => field.value).join(' ').trim()
 
 /** @param {HTMLElement} button of the dialog, which closes it. The user must agree to lose an edit that it does not save. */
 export function activate(button) {
@@ -50,7 +53,7 @@ export function activate(button) {
 	const hasEdit = form instanceof HTMLFormElement && button.dataset.text !== 'cancel' && fieldsOf(form).some(isChanged)
 	const run = () => {
 		if (!row) scheduleDraft(button)
-		else if (hasEdit) saveEdit(form, `${row.dataset.seq}`, button.dataset.text === 'send')
+		else if (hasEdit) saveEdit(form, `${row.dataset.seq}`, `${button.dataset.text}`)
 		else if (button.dataset.text === 'save') reveal()
 		else postChange(`/schedule ${button.dataset.text} ${row.dataset.seq}`)
 	}
@@ -59,7 +62,7 @@ export function activate(button) {
 	else run()
 }
 
-/** @param {string} line sends or cancels a scheduled message. Its row in the room shows it until the server has responded. */
+/** @param {string} line sends, resumes or cancels a scheduled message. Its row in the room shows it until the server has responded. */
 function postChange(line) {
 	if (isPlaceholder(state.room)) return showNotice('No room is open. Choose a room, and try again.')
 	const entry = {...newEntry(state, line), line, command: true, repeat: isRepeatable(line)}
@@ -72,16 +75,16 @@ function postChange(line) {
  * saveEdit stores a form with one command, so that the server checks the time before it changes the text.
  * @param {HTMLFormElement} form
  * @param {string} number of its message
- * @param {boolean} sendsNow
+ * @param {string} action of the button: "save", "send" or "resume"
  */
-async function saveEdit(form, number, sendsNow) {
+async function saveEdit(form, number, action) {
 	if (!form.reportValidity()) return
-	const [text, day, time] = fieldsOf(form)
+	const [text, ...when] = fieldsOf(form)
 	const submitted = text.value
 	const newText = isChanged(text) ? ':\n' + text.value.trimEnd() : ''
 	let line = `/schedule edit ${number} ${text.value.trimEnd()}`
-	if (sendsNow) line = `/schedule send ${number}${newText}`
-	else if (isChanged(day) || isChanged(time)) line = `/schedule move ${number} ${day.value} ${time.value}${newText}`
+	if (action !== 'send' && when.some(isChanged)) line = `/schedule move ${number} ${timeIn(when)}${newText}`
+	else if (action !== 'save') line = `/schedule ${action} ${number}${newText}`
 	hideFailure()
 	const failure = await attempt(line, targetOf())
 	const isShown = dialog.open && form.isConnected
@@ -94,7 +97,7 @@ async function saveEdit(form, number, sendsNow) {
 function scheduleDraft(button) {
 	const form = button.closest('form')
 	if (form && !form.reportValidity()) return
-	const when = form ? fieldsOf(form).map(field => field.value).join(' ') : button.dataset.text
+	const when = form ? timeIn(fieldsOf(form)) : button.dataset.text
 	const line = `/schedule ${when}:\n${draftText().trimEnd()}` // After a line break, no text counts as a command.
 	const choices = closest(button, '#schedule-draft') ?? button
 	hideFailure()

@@ -87,6 +87,7 @@ function inWords(command) {
 		.replace(/^\/react #\d+ /, 'Reaction: ')
 		.replace(/^\/schedule cancel \d+$/, 'Cancelling a scheduled message')
 		.replace(/^\/schedule send \d+$/, 'Sending a scheduled message now')
+		.replace(/^\/schedule resume \d+$/, 'Resuming a series')
 		.replace(/^\/schedule (\d.*):\n/, 'Scheduling ($1): ')
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 // TestLongScheduledMessageIsStoredOnce kills the shard at each stage of sending, and after each write that follows one,
-// before the shard learns its outcome.
+// before the shard learns its outcome. It does so for a single message, and then for an occurrence of a series.
 func TestLongScheduledMessageIsStoredOnce(t *testing.T) {
 	testlevel.Long(t)
 	for _, storage := range []string{"sqlite", "jetstream"} {
@@ -64,12 +64,19 @@ func TestLongScheduledMessageIsStoredOnce(t *testing.T) {
 			}
 
 			shard := c.Live("shard")[0]
-			for i := range 2 * len(scheduledPoints) {
-				point, awaitsWrite := scheduledPoints[i/2], i%2 == 1
-				text := fmt.Sprint("killed at ", point, ", after the next write: ", awaitsWrite)
+			cases := 2 * len(scheduledPoints)
+			for i := range 2 * cases {
+				point, awaitsWrite, repeats := scheduledPoints[i%cases/2], i%2 == 1, i >= cases
+				text := fmt.Sprint("killed at ", point, ", after the next write: ", awaitsWrite, ", series: ", repeats)
 				note, err := ada.Send(ctx, notes, text)
 				must(err)
 				entry := schedule.Entry{Seq: note.Seq, Notes: notes, NoteTime: note.Time, Room: "target", Stage: schedule.Waiting}
+				wantNotes := 0
+				if repeats { // The second occurrence is days away.
+					later := time.Now().UTC().AddDate(0, 0, 3).Weekday()
+					entry.Repeat, entry.If = schedule.Rule{Weekdays: 1 << later, Zone: "UTC"}, schedule.IfNew
+					entry.Due, wantNotes = time.Now().Add(3*time.Second).UnixMilli(), 1
+				}
 				must(shard.arm(point))
 				stored := make(chan error, 1) // The shard may stop before it responds.
 				go func() {
@@ -91,13 +98,13 @@ func TestLongScheduledMessageIsStoredOnce(t *testing.T) {
 					facts, _ := ada.Facts(ctx, comms.PersonalRoom("ada"))
 					for _, fact := range facts {
 						if now, _ := schedule.Parse(fact.Key, fact.Value); now.Seq == entry.Seq {
-							return now.Stage == schedule.Sent
+							return now.Stage == schedule.Sent || (repeats && now.Due > entry.Due)
 						}
 					}
 					return false
 				}))
-				if posted, kept := count("target", text), count(notes, text); posted != 1 || kept != 0 {
-					t.Errorf("%s: got %d messages and %d notes, want 1 and 0", text, posted, kept)
+				if posted, kept := count("target", text), count(notes, text); posted != 1 || kept != wantNotes {
+					t.Errorf("%s: got %d messages and %d notes, want 1 and %d", text, posted, kept, wantNotes)
 				}
 			}
 		})

@@ -114,16 +114,24 @@ func startOnSQLite(t *testing.T, seed uint64, changes []func(*cluster)) *cluster
 
 // runDuring starts the cluster, and stops it at the end of the test.
 func (c *cluster) runDuring(t *testing.T) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var gossip sync.WaitGroup
-	gossip.Go(func() { c.views.Run(ctx) })
+	c.startGossip()
 	t.Cleanup(func() {
 		c.stop()
-		cancel()
-		gossip.Wait()
+		c.stopGossip()
 	})
 	if err := c.boot(); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// startGossip keeps the members' views up to date until stopGossip is called.
+func (c *cluster) startGossip() {
+	ctx, cancel := context.WithCancel(context.Background())
+	var gossip sync.WaitGroup
+	gossip.Go(func() { c.views.Run(ctx) })
+	c.stopGossip = func() {
+		cancel()
+		gossip.Wait()
 	}
 }
 

@@ -41,6 +41,7 @@ type cluster struct {
 
 	running       sync.WaitGroup // the processes' goroutines
 	delayedWrites sync.WaitGroup // writes that take effect after their call has returned
+	stopGossip    func()         // see startGossip
 
 	// Only the run's goroutine uses these fields.
 	processes []*process          // all processes that were ever started

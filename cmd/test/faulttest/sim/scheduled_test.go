@@ -335,7 +335,7 @@ func TestRepeatedScheduleLinePostsOnce(t *testing.T) {
 // Older clients show a scheduled message as a reminder, which their users could take for a way to stop it.
 func TestReminderOfAScheduledMessageCannotBeChanged(t *testing.T) {
 	onVirtualTime(t, func(t *testing.T, _ *team, bob *device) {
-		reminder, _ := bob.schedule("1d: hello").Reminder(time.Time{})
+		reminder := bob.schedule("1d: hello").Reminder(time.Time{})
 		reminder.Due++
 		for _, value := range []string{"", reminder.Value()} {
 			err := bob.Session().SetFact(t.Context(), comms.PersonalRoom("bob"), comms.Fact{Key: reminder.Key(), Value: value})
