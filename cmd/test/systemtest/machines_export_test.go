@@ -94,7 +94,7 @@ func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 	if err := os.Truncate(lastBlock, int64(bytes.Index(intact, []byte("the last words")))); err != nil {
 		t.Fatal(err)
 	}
-	if _, errs, status := runCommand(survivor.command("export", "-")); status != exitFailed || !strings.Contains(errs, "is damaged") {
+	if _, errs, status := runCommand(survivor.command("export", "--files", "off", "-")); status != exitFailed || !strings.Contains(errs, "is damaged") {
 		t.Errorf("with a truncated file, the export exited with %d: %s", status, errs)
 	}
 	if err := os.WriteFile(lastBlock, intact, 0o600); err != nil {
@@ -105,7 +105,7 @@ func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 	if err := store.MarkDamaged(survivor.data, "a wrong checksum"); err != nil {
 		t.Fatal(err)
 	}
-	if _, errs, status := runCommand(survivor.command("export", "-")); status != exitFailed || !strings.Contains(errs, "a wrong checksum") {
+	if _, errs, status := runCommand(survivor.command("export", "--files", "off", "-")); status != exitFailed || !strings.Contains(errs, "a wrong checksum") {
 		t.Errorf("with recorded damage, the export exited with %d: %s", status, errs)
 	}
 
@@ -115,7 +115,7 @@ func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	text, errs, status := runCommand(survivor.command("export", "-"))
+	text, errs, status := runCommand(survivor.command("export", "--files", "off", "-"))
 	if status != exitFailed || !strings.Contains(errs, "no replica of stream px-records-0") || !strings.Contains(text, "the last words") {
 		t.Errorf("without two streams, the export exited with %d: %s", status, errs)
 	}

@@ -83,7 +83,7 @@ func TestLongClonesWaitAndRenumberedMachinesReturn(t *testing.T) {
 	clone.expect(exitUsage, "is a copy", "up", "--http", "off", "--machine", clone.addr, "--peers", strings.Join(list, ","))
 	clone.expect(exitFailed, "is a copy", "machine", "remove", hosts[2].name())
 	clone.expect(exitFailed, "is a copy", "backup", t.TempDir())
-	if !strings.Contains(clone.px("export", "-"), "general") {
+	if !strings.Contains(clone.px("export", "--files", "off", "-"), "general") {
 		t.Error("the export of the rejected directory lacks its room")
 	}
 }
@@ -170,7 +170,7 @@ func TestSoakIntactMachineKeepsWhatARestoredMajorityLacks(t *testing.T) {
 	snapshot.px("send", "--room", "general", "after the restore")
 	intact.expect(exitUsage, "was restored from a snapshot", "up", "--no-client", "--http", "off")
 	intact.expect(1, "keep it", "machine", "confirm-move")
-	if !strings.Contains(intact.px("export", "-"), "after the snapshot") {
+	if !strings.Contains(intact.px("export", "--files", "off", "-"), "after the snapshot") {
 		t.Error("the export of the intact machine lacks its message")
 	}
 	hosts[2].await("after the restore", "tail", "--no-follow", "general")

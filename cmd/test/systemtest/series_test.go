@@ -83,7 +83,7 @@ func TestLongWebRepeatMenus(t *testing.T) {
 
 	ada.click("#scheduled", "")
 	ada.click(".scheduled summary", "")
-	ada.see(".scheduled option", "As before: every Tue")
+	ada.await("$('.scheduled option').text === 'As before: every Tue'")
 	fill(".scheduled", day, "every weekday")
 	ada.saveScreenshot("repeat-edit")
 	ada.click(".scheduled .primary", "")
