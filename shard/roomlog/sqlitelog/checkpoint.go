@@ -2,7 +2,6 @@ package sqlitelog
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -80,10 +79,10 @@ func (p *partitionFile) checkpoint(ctx context.Context) error {
 
 func (p *partitionFile) checkpointPassively(ctx context.Context) (isComplete bool, err error) {
 	var busy, frames, moved int
-	err = p.withOpenDB(func(db *sql.DB) error {
+	err = p.withOpenDB(func(db *pool) error {
 		p.checkpointing.Lock()
 		defer p.checkpointing.Unlock()
-		return db.QueryRowContext(ctx, "PRAGMA wal_checkpoint(PASSIVE)").Scan(&busy, &frames, &moved)
+		return db.DB.QueryRowContext(ctx, "PRAGMA wal_checkpoint(PASSIVE)").Scan(&busy, &frames, &moved)
 	})
 	p.noteFailedSync(err)
 	return err == nil && busy == 0 && moved == frames, err
@@ -92,7 +91,7 @@ func (p *partitionFile) checkpointPassively(ctx context.Context) (isComplete boo
 // restartWAL makes a write that changes nothing. The first write after a complete checkpoint waits for a second sync,
 // for the log's new header, and that write should not be a user's message.
 func (p *partitionFile) restartWAL() error {
-	return p.withOpenDB(func(*sql.DB) error {
+	return p.withOpenDB(func(*pool) error {
 		if !p.writeMu.TryLock() {
 			return nil
 		}
@@ -129,7 +128,7 @@ func (p *partitionFile) inheritDoubt() {
 
 // endDoubt makes a doubtful file durable, by writing the whole log to the database and starting a new log. The caller
 // holds p.writeMu.
-func (p *partitionFile) endDoubt(db *sql.DB) error {
+func (p *partitionFile) endDoubt(db *pool) error {
 	if !p.isDoubtful.Load() {
 		return nil
 	}

@@ -1,7 +1,6 @@
 package sqlitelog
 
 import (
-	"database/sql"
 	"errors"
 	"testing"
 
@@ -52,7 +51,7 @@ func TestChecksumsDetectChangesExceptThoseOfEarlierReleases(t *testing.T) {
 				closing := roomlog.SetContent("closed the room", comms.Fact{Key: comms.FactClosed, Value: "yes"})
 				records = append(records, roomlog.Record{Room: "go", Seq: 2, Kind: roomlog.KindSet, Content: closing})
 			}
-			update := func(db *sql.DB) error {
+			update := func(db *pool) error {
 				_, err := db.Exec("UPDATE records SET " + c.update)
 				return err
 			}
@@ -78,7 +77,7 @@ func TestAlteredBanIsCorrectedBeforeTheFirstScrub(t *testing.T) {
 		{Room: "go", Kind: roomlog.KindCreated},
 		{Room: "go", Seq: 1, Kind: roomlog.KindSet, User: "ada", ID: "i", Content: roomlog.SetContent("banned eve", ban)},
 	}
-	alter := func(db *sql.DB) error {
+	alter := func(db *pool) error {
 		_, err := db.Exec("UPDATE facts SET value = 'baoned'")
 		return err
 	}

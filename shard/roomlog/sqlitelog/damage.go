@@ -28,7 +28,7 @@ type pageQuery struct {
 
 // checkComplete returns an error if records are missing from a page, which is in the order in which it was read. SQLite
 // does not notice rows that were overwritten with zeros: it skips them, or ends the page there.
-func (q pageQuery) checkComplete(ctx context.Context, db *sql.DB, roomID int64, page []roomlog.Record, isFull bool) error {
+func (q pageQuery) checkComplete(ctx context.Context, db *pool, roomID int64, page []roomlog.Record, isFull bool) error {
 	start, step := q.from, uint64(1)
 	if q.backward {
 		start, step = q.to, ^uint64(0) // adding it subtracts 1
@@ -60,7 +60,7 @@ func (q pageQuery) checkComplete(ctx context.Context, db *sql.DB, roomID int64, 
 
 // checkAbsent returns an error if a record that a page lacks lies between the room's oldest and newest records. With
 // mayBeNew, it may have been appended since. One statement reads both ends, because Cut and Append move them.
-func (q pageQuery) checkAbsent(ctx context.Context, db *sql.DB, roomID int64, seq uint64, mayBeNew bool) error {
+func (q pageQuery) checkAbsent(ctx context.Context, db *pool, roomID int64, seq uint64, mayBeNew bool) error {
 	if seq == 0 || seq >= maxSeq {
 		return nil
 	}
@@ -84,21 +84,21 @@ const countStraysSQL = "SELECT (SELECT count(*) FROM records) - count(*) - " +
 func (l *Log) FindStrays(ctx context.Context, partition int) error {
 	defer l.closeAfterRead(partition)()
 	var strays int64
-	err := l.withDB(partition, func(db *sql.DB) error { return db.QueryRowContext(ctx, countStraysSQL).Scan(&strays) })
+	err := l.withDB(partition, func(db *pool) error { return db.DB.QueryRowContext(ctx, countStraysSQL).Scan(&strays) })
 	if err == nil && strays > 0 {
 		err = fmt.Errorf("%w: a record's room or sequence is unreadable", roomlog.ErrDamaged)
 	}
 	if err == nil { // This compares each room's name with its copy in the index.
-		err = l.withDB(partition, func(db *sql.DB) error { return checkIntegrity(ctx, db, "rooms") })
+		err = l.withDB(partition, func(db *pool) error { return checkIntegrity(ctx, db, "rooms") })
 	}
 	l.damage.Observe(partition, err, func(ctx context.Context) error { return l.FindStrays(ctx, partition) })
 	return err
 }
 
 // checkIntegrity makes SQLite verify a table with its indexes, or the whole file if scope is a number of errors.
-func checkIntegrity(ctx context.Context, db *sql.DB, scope string) error {
+func checkIntegrity(ctx context.Context, db *pool, scope string) error {
 	var result string
-	err := db.QueryRowContext(ctx, "PRAGMA integrity_check("+scope+")").Scan(&result)
+	err := db.DB.QueryRowContext(ctx, "PRAGMA integrity_check("+scope+")").Scan(&result)
 	if err == nil && result != "ok" {
 		return fmt.Errorf("%w: SQLite has found an inconsistent table", roomlog.ErrDamaged)
 	}

@@ -1,7 +1,6 @@
 package sqlitelog
 
 import (
-	"database/sql"
 	"os"
 	"path/filepath"
 	"strings"
@@ -38,7 +37,7 @@ func TestLargeVacuumUsesPartitionsDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.withDB(func(db *sql.DB) error {
+	if err := p.withDB(func(db *pool) error {
 		conn, err := db.Conn(t.Context())
 		if err != nil {
 			return err

@@ -73,7 +73,7 @@ func (w *writer) firstRecordFrom(room int64, from uint64) (r roomlog.Record, fou
 // because SQLite leaves copies behind when it moves records between pages.
 func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	p := l.fileOf(partition)
-	err := p.withDB(func(db *sql.DB) error {
+	err := p.withDB(func(db *pool) error {
 		p.writeMu.Lock()
 		defer p.writeMu.Unlock()
 		conn, err := db.Conn(ctx)
@@ -90,7 +90,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 // HasUnerased reports whether the partition's files may contain text that should be erased.
 func (l *Log) HasUnerased(ctx context.Context, partition int) (has bool, err error) {
 	defer l.closeAfterRead(partition)()
-	err = l.withDB(partition, func(db *sql.DB) error {
+	err = l.withDB(partition, func(db *pool) error {
 		found, err := findUnerased(ctx, db)
 		has = found.any()
 		return err
@@ -104,7 +104,7 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (has bool, err err
 // RewriteSize implements roomlog.Rewriter.
 func (l *Log) RewriteSize(ctx context.Context, partition int) (size int64) {
 	if has, _ := l.HasUnerased(ctx, partition); has { // Erase reports any error.
-		l.withDB(partition, func(db *sql.DB) error { //nolint:errcheck // as above
+		l.withDB(partition, func(db *pool) error { //nolint:errcheck // as above
 			return db.QueryRowContext(ctx, selectUsedBytes).Scan(&size)
 		})
 	}

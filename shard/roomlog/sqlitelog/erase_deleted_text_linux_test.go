@@ -1,7 +1,6 @@
 package sqlitelog
 
 import (
-	"database/sql"
 	"errors"
 	"os"
 	"path/filepath"
@@ -19,7 +18,7 @@ func TestEraseIsRefusedOnAlmostFullDisk(t *testing.T) {
 	_, goes := roomlogtest.WriteAndDelete(t, l, 7)
 	p := l.fileOf(7)
 	// Empty the write-ahead log first, because a later checkpoint would change the free space.
-	err := p.withDB(func(db *sql.DB) error {
+	err := p.withDB(func(db *pool) error {
 		conn, err := db.Conn(t.Context())
 		if err != nil {
 			return err

@@ -1,7 +1,6 @@
 package sqlitelog
 
 import (
-	"database/sql"
 	"os"
 	"path/filepath"
 	"strings"
@@ -119,7 +118,7 @@ func TestIdleFilesAreClosed(t *testing.T) {
 	})
 }
 
-func database(p *partitionFile) *sql.DB {
+func database(p *partitionFile) *pool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	return p.db

@@ -50,6 +50,7 @@ type Log struct {
 
 	otherHosts otherHostHeartbeats
 	lastProbe  probeCache
+	lastSurvey survey // see surveyIfDue
 	damage     roomlog.Damage
 	scrubbed   scrubCursor
 

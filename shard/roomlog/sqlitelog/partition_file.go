@@ -91,7 +91,7 @@ type partitionFile struct {
 	fingerprint atomic.Pointer[string] // of the file that was opened last; see Log.Origin
 
 	mu sync.RWMutex // write-locked to open or close the file, read-locked while it is in use
-	db *sql.DB      // for reads, checkpoints and the owner record; nil while closed
+	db *pool        // for reads, checkpoints and the owner record; nil while closed
 	id os.FileInfo  // identity of the open file; path may refer to another by now
 
 	writeMu sync.Mutex       // held for each transaction; guards writer and roomIDs; mu is locked before it
@@ -180,7 +180,7 @@ func (p *partitionFile) open(create bool) (bool, error) {
 	}
 	fingerprint, _, _ := fileFingerprint(p.path) // An error leaves it empty, which means unknown.
 	p.fingerprint.Store(&fingerprint)
-	p.db = db
+	p.db = &pool{DB: db}
 	if p.log.openFiles.Add(1) == 1 {
 		p.log.wakeCheckpointer()
 	}
@@ -310,7 +310,7 @@ var errClosed = fmt.Errorf("%w: the partition is closed", roomlog.ErrRefused)
 
 // withDB calls f and keeps the file open meanwhile. It reopens the file if necessary, which is safe for appends
 // because they check the epoch inside their transaction.
-func (p *partitionFile) withDB(f func(db *sql.DB) error) error {
+func (p *partitionFile) withDB(f func(db *pool) error) error {
 	for {
 		err := p.withOpenDB(f)
 		if err != errClosed { // compared directly, so that an errClosed wrapped by f causes no retry
@@ -323,7 +323,7 @@ func (p *partitionFile) withDB(f func(db *sql.DB) error) error {
 }
 
 // withOpenDB is like withDB, but returns errClosed if the file is closed.
-func (p *partitionFile) withOpenDB(f func(db *sql.DB) error) error {
+func (p *partitionFile) withOpenDB(f func(db *pool) error) error {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	if p.db == nil {

@@ -12,7 +12,7 @@ import (
 
 const selectOwner = "SELECT epoch, name, boot, addr, released, next_name, next_addr, handover FROM owner WHERE id = 1"
 
-// rowQuerier is a *sql.DB or a *sql.Conn.
+// rowQuerier is a *pool or a *sql.Conn.
 type rowQuerier interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
@@ -28,7 +28,7 @@ func (l *Log) Owner(ctx context.Context, partition int) (o roomlog.Owner, err er
 	if err != nil || p == nil {
 		return roomlog.Owner{}, err
 	}
-	err = p.withDB(func(db *sql.DB) error {
+	err = p.withDB(func(db *pool) error {
 		return retryBusy(func() error { o, err = readOwner(ctx, db); return err })
 	})
 	switch {

@@ -3,7 +3,6 @@
 package sqlitelog
 
 import (
-	"database/sql"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -120,7 +119,7 @@ func checkAfterPowerFailure(t *testing.T, dir, sync string, was acknowledged) (l
 		var result string
 		p, err := l.openFile(partition, false)
 		if err == nil {
-			err = p.withDB(func(db *sql.DB) error { return db.QueryRow("PRAGMA integrity_check").Scan(&result) })
+			err = p.withDB(func(db *pool) error { return db.QueryRow("PRAGMA integrity_check").Scan(&result) })
 		}
 		if err != nil || result != "ok" {
 			t.Errorf("partition %d: %s, %v", partition, result, err)

@@ -27,7 +27,7 @@ const maxOpenAttempts = 20
 
 // withDB opens the partition's file for reading and calls f, retrying while the file is locked. It returns ErrNoRoom
 // if the partition was never used.
-func (l *Log) withDB(partition int, f func(db *sql.DB) error) error {
+func (l *Log) withDB(partition int, f func(db *pool) error) error {
 	p, err := l.openFile(partition, false)
 	for range maxOpenAttempts - 1 {
 		if _, isBlocked := errors.AsType[*roomlog.BlockedError](err); !isBlocked {
@@ -41,7 +41,7 @@ func (l *Log) withDB(partition int, f func(db *sql.DB) error) error {
 	if p == nil {
 		return roomlog.ErrNoRoom
 	}
-	if err := p.withDB(func(db *sql.DB) error { return retryBusy(func() error { return f(db) }) }); err != nil {
+	if err := p.withDB(func(db *pool) error { return retryBusy(func() error { return f(db) }) }); err != nil {
 		return fmt.Errorf("read partition %d: %w", partition, markDamaged(err))
 	}
 	return nil
@@ -80,7 +80,7 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 
 func (l *Log) head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	p := l.fileOf(partition)
-	err = l.withDB(partition, func(db *sql.DB) error {
+	err = l.withDB(partition, func(db *pool) error {
 		id, description, err := findRoom(ctx, db, room)
 		if err != nil {
 			return err
@@ -108,7 +108,7 @@ func (l *Log) head(ctx context.Context, partition int, room string) (at roomlog.
 }
 
 // newestPosition returns the verified position of a room's newest record. It does not read that record's content.
-func newestPosition(ctx context.Context, db *sql.DB, roomID int64, room string) (roomlog.Position, error) {
+func newestPosition(ctx context.Context, db *pool, roomID int64, room string) (roomlog.Position, error) {
 	const query = "SELECT key, epoch, kind, user, id, time FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT 1"
 	r := roomlog.Record{Room: room}
 	var key, kind int64
@@ -166,10 +166,10 @@ func (l *Log) readPage(ctx context.Context, partition int, q pageQuery) (records
 }
 
 // pageReader is a way to read a page of the room with the given ID.
-type pageReader func(q pageQuery, ctx context.Context, db *sql.DB, roomID int64) ([]roomlog.Record, error)
+type pageReader func(q pageQuery, ctx context.Context, db *pool, roomID int64) ([]roomlog.Record, error)
 
 func (l *Log) readPageWith(ctx context.Context, partition int, q pageQuery, read pageReader) (records []roomlog.Record, err error) {
-	err = l.withDB(partition, func(db *sql.DB) error {
+	err = l.withDB(partition, func(db *pool) error {
 		id, _, err := findRoom(ctx, db, q.room)
 		if err == nil && q.from <= maxSeq {
 			records, err = read(q, ctx, db, id)
@@ -183,7 +183,7 @@ func (l *Log) readPageWith(ctx context.Context, partition int, q pageQuery, read
 }
 
 // runVerified reads the page, and returns an error if any of its records is damaged or missing.
-func (q pageQuery) runVerified(ctx context.Context, db *sql.DB, roomID int64) ([]roomlog.Record, error) {
+func (q pageQuery) runVerified(ctx context.Context, db *pool, roomID int64) ([]roomlog.Record, error) {
 	records, isFull, err := q.run(ctx, db, roomID)
 	if err != nil || q.limit < 1 || q.maxBytes < 1 {
 		return records, err
@@ -195,7 +195,7 @@ func (q pageQuery) runVerified(ctx context.Context, db *sql.DB, roomID int64) ([
 }
 
 // run reads the page. isFull reports whether it has reached one of its limits.
-func (q pageQuery) run(ctx context.Context, db *sql.DB, roomID int64) (records []roomlog.Record, isFull bool, err error) {
+func (q pageQuery) run(ctx context.Context, db *pool, roomID int64) (records []roomlog.Record, isFull bool, err error) {
 	query := "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key ASC LIMIT ?"
 	if q.backward {
 		query = "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT ?"
@@ -239,7 +239,7 @@ func (l *Log) closeAfterRead(partition int) func() {
 // Rooms lists rooms by name.
 func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
 	defer l.closeAfterRead(partition)()
-	err = l.withDB(partition, func(db *sql.DB) error {
+	err = l.withDB(partition, func(db *pool) error {
 		rooms, err = listRooms(ctx, db, after, limit)
 		if err != nil {
 			return err
@@ -257,7 +257,7 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 }
 
 // listRooms is Rooms without the settings.
-func listRooms(ctx context.Context, db *sql.DB, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
+func listRooms(ctx context.Context, db *pool, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
 	rooms, err = queryRooms(ctx, db, firstSeqSQL, after, limit)
 	if !errors.Is(markDamaged(err), roomlog.ErrDamaged) {
 		return rooms, err
@@ -271,7 +271,7 @@ func listRooms(ctx context.Context, db *sql.DB, after string, limit int) (rooms 
 }
 
 // queryRooms reads the table of rooms, and sets RoomInfo.First to an SQL expression.
-func queryRooms(ctx context.Context, db *sql.DB, firstSQL, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
+func queryRooms(ctx context.Context, db *pool, firstSQL, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
 	rows, err := db.QueryContext(ctx, "SELECT name, description, "+firstSQL+" FROM rooms WHERE name > ? ORDER BY name LIMIT ?", after, limit)
 	if err != nil {
 		return nil, err

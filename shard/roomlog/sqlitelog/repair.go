@@ -65,7 +65,7 @@ func (l *Log) Damaged(ctx context.Context) (damaged []int, err error) {
 }
 
 func (l *Log) verifyFile(ctx context.Context, partition int) error {
-	err := l.withDB(partition, func(db *sql.DB) error {
+	err := l.withDB(partition, func(db *pool) error {
 		if _, err := readOwner(ctx, db); err != nil {
 			return markUnscannable(err)
 		}
@@ -110,9 +110,9 @@ func (l *Log) PlanRepair(ctx context.Context, partition int, opts RepairOptions)
 	if owner, err := l.Owner(ctx, partition); err == nil && owner.Epoch < 1<<50 {
 		r.epoch = max(r.epoch, owner.Epoch)
 	}
-	hasAllFacts := !file.hasHoles && !file.hasZeroedFacts() || l.withDB(partition, func(db *sql.DB) error { return p.checkFactsReadable(ctx, db) }) == nil
+	hasAllFacts := !file.hasHoles && !file.hasZeroedFacts() || l.withDB(partition, func(db *pool) error { return p.checkFactsReadable(ctx, db) }) == nil
 	for _, d := range r.rooms {
-		endErr := l.withDB(partition, func(db *sql.DB) error {
+		endErr := l.withDB(partition, func(db *pool) error {
 			_, err := newestPosition(ctx, db, d.id, d.info.Name)
 			return err
 		})

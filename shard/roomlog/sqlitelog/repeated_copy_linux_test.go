@@ -1,7 +1,6 @@
 package sqlitelog
 
 import (
-	"database/sql"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -75,7 +74,7 @@ func TestSecondRsyncCompletesTheCopy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l, copied := start(t, t.TempDir()), filepath.Join(t.TempDir(), "copy")
 			owner, p := acquireWithRoom(t, l, partition), l.fileOf(partition)
-			check(t, p.withDB(func(db *sql.DB) error { // This keeps the files from vanishing, which rsync reports.
+			check(t, p.withDB(func(db *pool) error { // This keeps the files from vanishing, which rsync reports.
 				_, err := db.Exec("PRAGMA wal_checkpoint(PASSIVE)")
 				command(t, "rsync", "-a", l.dir+"/", copied)
 				return err

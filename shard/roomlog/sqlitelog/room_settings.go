@@ -2,7 +2,6 @@ package sqlitelog
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 
 	"positivity-exchange/comms"
@@ -40,7 +39,7 @@ func (w *writer) setFact(room int64, fact comms.Fact) error {
 }
 
 // hasFacts reports whether the partition's file has the table of room settings, which is created on first use.
-func (p *partitionFile) hasFacts(ctx context.Context, db *sql.DB) (has bool, err error) {
+func (p *partitionFile) hasFacts(ctx context.Context, db *pool) (has bool, err error) {
 	if p.factsSeen.Load() {
 		return true, nil
 	}
@@ -52,7 +51,7 @@ func (p *partitionFile) hasFacts(ctx context.Context, db *sql.DB) (has bool, err
 }
 
 // addFacts reads the settings of rooms into their Facts fields. rooms must be sorted by name.
-func (p *partitionFile) addFacts(ctx context.Context, db *sql.DB, rooms []roomlog.RoomInfo) error {
+func (p *partitionFile) addFacts(ctx context.Context, db *pool, rooms []roomlog.RoomInfo) error {
 	if len(rooms) == 0 {
 		return nil
 	}
@@ -81,7 +80,7 @@ func (p *partitionFile) addFacts(ctx context.Context, db *sql.DB, rooms []roomlo
 }
 
 // checkFactsReadable returns an error if the table of settings may have lost rows.
-func (p *partitionFile) checkFactsReadable(ctx context.Context, db *sql.DB) error {
+func (p *partitionFile) checkFactsReadable(ctx context.Context, db *pool) error {
 	if has, err := p.hasFacts(ctx, db); err != nil || !has {
 		return err
 	}

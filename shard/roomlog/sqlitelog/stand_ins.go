@@ -2,7 +2,6 @@ package sqlitelog
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"slices"
@@ -27,7 +26,7 @@ type roomScan struct {
 }
 
 // scanRoom reads the rows with sequences between from and to, and skips those that SQLite cannot read.
-func scanRoom(ctx context.Context, db *sql.DB, roomID int64, room string, from, to uint64) (roomScan, error) {
+func scanRoom(ctx context.Context, db *pool, roomID int64, room string, from, to uint64) (roomScan, error) {
 	s := roomScan{map[uint64]roomlog.Record{}, map[uint64]row{}}
 	for next := from; next <= to; next++ {
 		err := eachRow(ctx, db, roomID<<roomShift|int64(next), to-next+1, func(found row) {
@@ -48,7 +47,7 @@ func scanRoom(ctx context.Context, db *sql.DB, roomID int64, room string, from, 
 }
 
 // eachRow visits up to limit rows, beginning at a key. It has no upper bound, at which one damaged key would end it.
-func eachRow(ctx context.Context, db *sql.DB, key int64, limit uint64, visit func(row)) error {
+func eachRow(ctx context.Context, db *pool, key int64, limit uint64, visit func(row)) error {
 	rows, err := db.QueryContext(ctx, "SELECT * FROM records WHERE key >= ? ORDER BY key LIMIT ?", key, limit)
 	if err != nil {
 		return err
@@ -83,7 +82,7 @@ func (s roomScan) record(room string, seq uint64) roomlog.Record {
 }
 
 // salvage is like run, for a page with damage.
-func (q pageQuery) salvage(ctx context.Context, db *sql.DB, roomID int64) (page []roomlog.Record, err error) {
+func (q pageQuery) salvage(ctx context.Context, db *pool, roomID int64) (page []roomlog.Record, err error) {
 	from, to := q.from, q.to
 	if q.to > 0 { // Otherwise the page has only the creation record.
 		var first uint64
@@ -121,7 +120,7 @@ func (q pageQuery) salvage(ctx context.Context, db *sql.DB, roomID int64) (page 
 }
 
 // oldestSeq returns RoomInfo.First. If damage hides that, it returns 0, and reads find the damage.
-func oldestSeq(ctx context.Context, db *sql.DB, roomID int64) (first uint64, err error) {
+func oldestSeq(ctx context.Context, db *pool, roomID int64) (first uint64, err error) {
 	err = db.QueryRowContext(ctx, "SELECT "+firstSeqSQL+" FROM rooms WHERE id = ?", roomID).Scan(&first)
 	if errors.Is(markDamaged(err), roomlog.ErrDamaged) {
 		return 0, nil
@@ -131,7 +130,7 @@ func oldestSeq(ctx context.Context, db *sql.DB, roomID int64) (first uint64, err
 
 // salvageEnd is like newestPosition, but tolerates damage. If it cannot tell where the room ends, it counts one lost
 // record after the last row that it finds, and isKnown is false.
-func salvageEnd(ctx context.Context, db *sql.DB, roomID int64, room string) (end roomlog.Position, isKnown bool, err error) {
+func salvageEnd(ctx context.Context, db *pool, roomID int64, room string) (end roomlog.Position, isKnown bool, err error) {
 	end, err = newestPosition(ctx, db, roomID, room)
 	if !errors.Is(markDamaged(err), roomlog.ErrDamaged) {
 		return end, true, err

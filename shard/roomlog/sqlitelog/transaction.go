@@ -39,7 +39,7 @@ func (c pooledTx) rollback() bool { return c.exec("ROLLBACK") == nil }
 // on disk when it returns. On error, outcomeKnown reports whether it is certain that nothing was committed.
 func (p *partitionFile) appendTx(synced bool, f func(w *writer) error) (outcomeKnown bool, err error) {
 	outcomeKnown = true
-	err = p.withDB(func(db *sql.DB) error {
+	err = p.withDB(func(db *pool) error {
 		p.writeMu.Lock()
 		defer p.writeMu.Unlock()
 		if err := p.endDoubt(db); err != nil {
@@ -59,7 +59,7 @@ func (p *partitionFile) appendTx(synced bool, f func(w *writer) error) (outcomeK
 // ownerTx is like appendTx, for a transaction that changes the owner record.
 func (p *partitionFile) ownerTx(synced bool, f func(ctx context.Context, c *sql.Conn) error) (outcomeKnown bool, err error) {
 	outcomeKnown = true
-	err = p.withDB(func(db *sql.DB) error {
+	err = p.withDB(func(db *pool) error {
 		p.writeMu.Lock()
 		defer p.writeMu.Unlock()
 		if err := p.endDoubt(db); err != nil {

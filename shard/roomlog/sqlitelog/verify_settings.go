@@ -78,7 +78,7 @@ func (l *Log) settingsSeemRight(ctx context.Context, partition int, room string)
 		return false
 	}
 	var replay roomlog.Replay
-	err = l.withDB(partition, func(db *sql.DB) error {
+	err = l.withDB(partition, func(db *pool) error {
 		id, _, err := findRoom(ctx, db, room)
 		if err != nil {
 			return err
