@@ -29,23 +29,23 @@ type Session struct {
 
 	// Only the loop changes the fields below.
 
-	user          string           // the requested user name, then the one assigned by the router
-	hasAccounts   bool             // the cluster supports accounts
-	server        comms.ServerInfo // as last reported by a router
-	authenticated bool             // the last login authenticated with Options.Key
-	guestReason   string           // why Options.Claim failed; empty if it succeeded or no reason was given
-	clientID      string           // sent to shards, so that they recognize this session across connections
-	ids           *comms.IDSource  // generates record IDs
-	events        eventQueue       // events that the application has not read yet
-	ticket        ticket           // credential for connecting to shards
-	login         login            // state of the first login
-	routers       routers          // connections to routers
-	shards        shards           // connections to shards
-	rooms         map[string]*room // rooms that are joined, being joined or being left, by name
-	dirty         dirtyRooms       // rooms that the next step visits
-	changes       changeQueues     // see QueueChange
-	revoked       error            // the *RefusedError that revoked the login, or nil; see loginRevoked
-	closing       bool             // Close has begun and is waiting for the shards to disconnect
+	user          string                           // the requested user name, then the one assigned by the router
+	hasAccounts   bool                             // the cluster supports accounts
+	server        atomic.Pointer[comms.ServerInfo] // as last reported by a router; any goroutine may read it
+	authenticated bool                             // the last login authenticated with Options.Key
+	guestReason   string                           // why Options.Claim failed; empty if it succeeded or no reason was given
+	clientID      string                           // sent to shards, so that they recognize this session across connections
+	ids           *comms.IDSource                  // generates record IDs
+	events        eventQueue                       // events that the application has not read yet
+	ticket        ticket                           // credential for connecting to shards
+	login         login                            // state of the first login
+	routers       routers                          // connections to routers
+	shards        shards                           // connections to shards
+	rooms         map[string]*room                 // rooms that are joined, being joined or being left, by name
+	dirty         dirtyRooms                       // rooms that the next step visits
+	changes       changeQueues                     // see QueueChange
+	revoked       error                            // the *RefusedError that revoked the login, or nil; see loginRevoked
+	closing       bool                             // Close has begun and is waiting for the shards to disconnect
 }
 
 // room returns the named room, or nil. It marks the room dirty, because the caller may change it.
@@ -137,15 +137,17 @@ func (s *Session) Cluster() (cluster string) {
 }
 
 // Server returns the server's settings, such as the team's name.
-func (s *Session) Server() (server comms.ServerInfo) {
-	s.inspect(func() { server = s.server })
-	return server
+func (s *Session) Server() comms.ServerInfo {
+	if server := s.server.Load(); server != nil {
+		return *server
+	}
+	return comms.ServerInfo{}
 }
 
 // setServer records the settings that a router has reported.
 func (s *Session) setServer(server comms.ServerInfo) {
-	if s.routers.loggedIn && server != s.server {
+	if s.routers.loggedIn && server != s.Server() {
 		s.events.add(ServerChanged{server})
 	}
-	s.server = server
+	s.server.Store(&server)
 }

@@ -183,6 +183,9 @@ type SearchRoom struct {
 	// Thread replaces Text and Words: it selects the replies in the thread that contains the message with this sequence
 	// number. It excludes Also.
 	Thread uint64 `json:"thread,omitempty"`
+	// After is for reading a thread forwards. Unless Before is set, the shard may skip the replies that follow the first Limit
+	// above this sequence number, and then sets SearchPage.Skipped.
+	After uint64 `json:"after,omitempty"`
 	// Followed replaces Text, Words and Thread: it selects the threads that the user follows, in the order of their
 	// newest replies, for SearchPage.Followed.
 	Followed bool `json:"followed,omitempty"`

@@ -172,8 +172,9 @@ type SearchPage struct {
 
 	// Also holds the pages of the rooms in SearchRoom.Also that the shard has searched. With several rooms, Time may be
 	// older than the record at From: the records that remain to be searched are no newer than Time.
-	Also []SearchPage `json:"also,omitempty"`
-	Root uint64       `json:"root,omitempty"` // the root of the thread that SearchRoom.Thread selects
+	Also    []SearchPage `json:"also,omitempty"`
+	Root    uint64       `json:"root,omitempty"`    // the root of the thread that SearchRoom.Thread selects
+	Skipped uint64       `json:"skipped,omitempty"` // the oldest of the replies that SearchRoom.After has skipped
 
 	Followed []FollowedThread `json:"followed,omitempty"` // replaces Records if SearchRoom.Followed is set
 }

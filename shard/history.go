@@ -13,7 +13,7 @@ import (
 // history responds with a page of a room's records. The session need not have joined the room.
 func (req request) history(c comms.History) {
 	s := req.session
-	p, _, head, err := req.actor.enterRoom(c.Room, room.ActHistory)
+	p, _, head, err := req.actor.enterRoomWith((*partition).cachedHead, c.Room, room.ActHistory)
 	if err != nil {
 		req.reject(err, c.Room)
 		return

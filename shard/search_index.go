@@ -33,8 +33,8 @@ type partitionIndex struct {
 	heads   map[string]roomHead // see cachedHead
 }
 
-// cachedHead is the headSource for searches, which would otherwise spend most of their time on reading the heads of
-// their rooms. A room changes only while it is open. A cached head is therefore current if it equals that of the open
+// cachedHead is the headSource for history and searches, which would otherwise spend most of their time on reading the
+// heads of their rooms. A room changes only while it is open. A cached head is therefore current if it equals that of the open
 // room, or if the room is not open, because closing a room removes its head. The caller must not modify the result.
 func (p *partition) cachedHead(ctx context.Context, name string) (roomHead, error) {
 	p.mu.Lock()

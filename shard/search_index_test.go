@@ -196,24 +196,40 @@ func TestThreadIncludesRepliesToReplies(t *testing.T) {
 	}
 }
 
-// Searches cache each room's settings, and those must not outlast a change once the room has been closed as idle.
-func TestSearchObeysABanAfterTheRoomWasIdle(t *testing.T) {
-	t.Parallel()
-	server := serverOn(t, memlog.NewStore().Open())
-	addr := server.opts.Listener.Addr().String()
-	eve, operator := login(t, addr, "eve"), loginOperator(t, addr)
-	q := comms.SearchRoom{Room: "go", Text: "x", Limit: 1}
-	if code := cmp.Or(eve.errorCode(q), operator.setFact("role.eve", comms.RoleBanned)); code != "" {
-		t.Fatal(code)
-	}
-	p := server.findPartition(membership.Partition("go"))
-	later := time.Now()
-	await(t, "the room to close", func() bool {
-		later = later.Add(2 * closeAfter)
-		p.maintain(later)
-		return !p.hasOpenRooms()
-	})
-	if code := eve.errorCode(q); code != comms.CodeNotAllowed {
-		t.Errorf("a banned user's search got %q", code)
+// History and searches cache each room's settings. Those must not outlast a change, whatever happens to the room.
+func TestReadsObeyALossOfAccess(t *testing.T) {
+	for name, role := range map[string]string{"bans": comms.RoleBanned, privateRoom: ""} {
+		for _, state := range []string{"open", "idle", "moved"} {
+			t.Run(name+" "+state, func(t *testing.T) {
+				t.Parallel()
+				server := serverWithAccounts(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "eve")
+				addr, id := server.opts.Listener.Addr().String(), membership.Partition(name)
+				ada, eve := loginAccount(t, addr, "ada"), loginAccount(t, addr, "eve")
+				read := func() [2]string {
+					return [2]string{eve.errorCode(comms.History{Room: name, Limit: 1}), eve.errorCode(comms.SearchRoom{Room: name, Text: "x", Limit: 1})}
+				}
+				setRole := func(role string) string {
+					return ada.errorCode(comms.SetFact{Room: name, Key: "role.eve", Value: role})
+				}
+				if code := cmp.Or(ada.errorCode(comms.CreateRoom{Room: name}), setRole(comms.RoleMember)); code != "" || read() != [2]string{} {
+					t.Fatalf("cannot prepare the room: %q", code)
+				}
+				if state == "moved" {
+					depose(t, server, id, roomlog.Release{})
+				}
+				await(t, "the change", func() bool { return setRole(role) == "" })
+				later := time.Now()
+				await(t, "the room to close", func() bool {
+					if later = later.Add(2 * closeAfter); state == "idle" {
+						server.findPartition(id).maintain(later)
+					}
+					return state != "idle" || !server.findPartition(id).hasOpenRooms()
+				})
+				want := map[string]string{"bans": comms.CodeNotAllowed, privateRoom: comms.CodeNoRoom}[name]
+				if got := read(); got != [2]string{want, want} {
+					t.Errorf("history and a search got %q, want %q", got, want)
+				}
+			})
+		}
 	}
 }

@@ -50,6 +50,7 @@ type converter struct {
 	room    string
 	roots   map[uint64]uint64 // the thread of each message that a reply has referred to
 	times   map[uint64]int64  // the results of timeOf
+	thread  uint64            // if it is not 0, a message of the thread that all replies belong to
 }
 
 func newConverter(s *client.Session, room string) converter {
@@ -66,7 +67,32 @@ func (c converter) timeOf(ctx context.Context, seq uint64) (int64, error) {
 		return 0, err
 	}
 	c.times[seq] = rec.Time
+	c.note(rec)
 	return rec.Time, nil
+}
+
+// note remembers a record that begins a thread, which saves two requests for its replies.
+func (c converter) note(rec comms.Record) {
+	if _, _, isReply := rec.Answer(); isMessage(rec) && !isReply {
+		c.roots[rec.Seq], c.times[rec.Seq] = rec.Seq, rec.Time
+	}
+}
+
+// rootOf returns the first message of the thread that contains a message.
+func (c converter) rootOf(ctx context.Context, seq uint64) (uint64, error) {
+	if seq == 0 || c.roots[seq] != 0 {
+		return c.roots[seq], nil
+	}
+	// Most replies answer the first message, whose time is needed anyway.
+	if _, err := c.timeOf(ctx, seq); err != nil || c.roots[seq] != 0 {
+		return c.roots[seq], err
+	}
+	page, err := c.session.Search(ctx, threadQuery(c.room, seq, 1))
+	if err != nil && refusal.Code(err) == "" {
+		return 0, err
+	}
+	c.roots[seq] = cmp.Or(page.Root, seq) // The server rejects a reference to a message that is gone.
+	return c.roots[seq], nil
 }
 
 // whole returns the message that rec is a part of, with the text of all parts.
@@ -114,14 +140,11 @@ func (c converter) withoutFiles(ctx context.Context, rec comms.Record) (m Messag
 		Room: c.room, Seq: rec.Seq, User: rec.User, Own: rec.Own, Bot: o.Bot, Time: rec.Time, Text: o.Text,
 		Edited: o.Changed == comms.ChangeEdited, File: o.File, Reactions: o.Reactions,
 	}
-	if o.Answers != 0 && c.roots[o.Answers] == 0 {
-		page, err := c.session.Search(ctx, threadQuery(c.room, o.Answers, 1))
-		if err != nil && refusal.Code(err) == "" {
+	if o.Answers != 0 {
+		if m.Thread, err = c.rootOf(ctx, cmp.Or(c.thread, o.Answers)); err != nil {
 			return m, err
 		}
-		c.roots[o.Answers] = cmp.Or(page.Root, o.Answers) // The server rejects a reference to a message that is gone.
 	}
-	m.Thread = c.roots[o.Answers]
 	m.ThreadTime, err = c.timeOf(ctx, m.Thread)
 	return m, err
 }
@@ -139,10 +162,10 @@ func (c converter) messages(ctx context.Context, records iter.Seq2[comms.Record,
 			}
 			var m Message
 			if err == nil {
-				rec, err = c.whole(ctx, rec)
+				m, err = c.convert(ctx, rec)
 			}
-			if err == nil {
-				m, err = c.message(ctx, rec)
+			if errors.Is(err, ErrNoMessage) {
+				continue
 			}
 			if !yield(m, err) || err != nil {
 				return
@@ -151,11 +174,9 @@ func (c converter) messages(ctx context.Context, records iter.Seq2[comms.Record,
 	}
 }
 
-func (c converter) get(ctx context.Context, seq uint64) (Message, error) {
-	rec, err := query.Record(ctx, c.session, c.room, seq)
-	if err == nil {
-		rec, err = c.whole(ctx, rec)
-	}
+// convert returns the message that a record is a part of, or ErrNoMessage.
+func (c converter) convert(ctx context.Context, rec comms.Record) (Message, error) {
+	rec, err := c.whole(ctx, rec)
 	if err == nil && !isMessage(rec) {
 		err = ErrNoMessage
 	}
@@ -165,6 +186,29 @@ func (c converter) get(ctx context.Context, seq uint64) (Message, error) {
 	return c.message(ctx, rec)
 }
 
+func (c converter) get(ctx context.Context, seq uint64) (Message, error) {
+	rec, err := query.Record(ctx, c.session, c.room, seq)
+	if err != nil {
+		return Message{}, err
+	}
+	return c.convert(ctx, rec)
+}
+
+// History implements query.HistoryReader. It notes the threads that begin on a page before any reply is converted.
+func (c converter) History(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
+	q.Brief = true
+	page, err := c.session.History(ctx, q)
+	for _, rec := range page.Records {
+		c.note(rec)
+	}
+	return page, err
+}
+
+// history returns the messages among the records that q selects.
+func (c converter) history(ctx context.Context, q comms.History) iter.Seq2[Message, error] {
+	return c.messages(ctx, query.Records(ctx, c, q))
+}
+
 // Get returns one message, or ErrNoMessage.
 func (b *Bot) Get(ctx context.Context, room string, seq uint64) (Message, error) {
 	return newConverter(b.Session, room).get(ctx, seq)
@@ -172,20 +216,39 @@ func (b *Bot) Get(ctx context.Context, room string, seq uint64) (Message, error)
 
 // Before returns the messages below a number, newest first. With the number 0, it starts at the newest message.
 func (b *Bot) Before(ctx context.Context, room string, seq uint64) iter.Seq2[Message, error] {
-	q := comms.History{Room: room, Before: cmp.Or(seq, comms.MaxSeq)}
-	return newConverter(b.Session, room).messages(ctx, query.Records(ctx, b.Session, q))
+	return newConverter(b.Session, room).history(ctx, comms.History{Room: room, Before: cmp.Or(seq, comms.MaxSeq)})
 }
 
 // After returns the messages above a number, oldest first.
 func (b *Bot) After(ctx context.Context, room string, seq uint64) iter.Seq2[Message, error] {
-	return newConverter(b.Session, room).messages(ctx, query.Records(ctx, b.Session, comms.History{Room: room, From: seq + 1}))
+	return newConverter(b.Session, room).history(ctx, comms.History{Room: room, From: seq + 1})
+}
+
+// Root returns the number of the first message in the thread that contains a message. Either may be deleted.
+func (b *Bot) Root(ctx context.Context, room string, seq uint64) (uint64, error) {
+	return newConverter(b.Session, room).rootOf(ctx, seq)
 }
 
 // Replies is like Before for the replies in the thread that contains message seq.
 func (b *Bot) Replies(ctx context.Context, room string, seq, before uint64) iter.Seq2[Message, error] {
 	q := threadQuery(room, seq, comms.MaxPage)
 	q.Before = before
-	return newConverter(b.Session, room).messages(ctx, query.Matches(ctx, b.Session, q))
+	return b.inThread(ctx, q, query.Matches(ctx, b.Session, q))
+}
+
+// RepliesAfter is like After for the replies in the thread that contains message seq.
+func (b *Bot) RepliesAfter(ctx context.Context, room string, seq, after uint64) iter.Seq2[Message, error] {
+	const pageSize = 250
+	q := threadQuery(room, seq, pageSize)
+	q.After = max(after, 1) // The first record of a room is no reply.
+	return b.inThread(ctx, q, query.RepliesAfter(ctx, b.Session, q))
+}
+
+// inThread converts the records that a query for a thread has returned.
+func (b *Bot) inThread(ctx context.Context, q comms.SearchRoom, records iter.Seq2[comms.Record, error]) iter.Seq2[Message, error] {
+	c := newConverter(b.Session, q.Room)
+	c.thread = q.Thread
+	return c.messages(ctx, records)
 }
 
 // Thread returns the thread that contains a message, oldest first. It has at most comms.MaxThreadReplies replies.
@@ -221,8 +284,12 @@ func (b *Bot) Matches(ctx context.Context, rooms []string, text string, skip, li
 		if err != nil {
 			yield(Message{}, err)
 		}
+		converters := map[string]converter{}
 		for _, match := range found[min(max(skip, 0), len(found)):] {
-			m, err := b.Get(ctx, match.Room, match.Seq)
+			if _, isKnown := converters[match.Room]; !isKnown {
+				converters[match.Room] = newConverter(b.Session, match.Room)
+			}
+			m, err := converters[match.Room].convert(ctx, match.Record)
 			if errors.Is(err, ErrNoMessage) {
 				continue
 			}

@@ -23,7 +23,7 @@ var ErrNoMessage = errors.New("the message does not exist")
 const historyPage = 100
 
 // Records returns a room's records from q.From on or, newest first, those below q.Before. q.Limit is the size of a page.
-func Records(ctx context.Context, s *client.Session, q comms.History) iter.Seq2[comms.Record, error] {
+func Records(ctx context.Context, s HistoryReader, q comms.History) iter.Seq2[comms.Record, error] {
 	return func(yield func(comms.Record, error) bool) {
 		for q.Limit = cmp.Or(q.Limit, historyPage); ; {
 			page, err := s.History(ctx, q)
@@ -68,6 +68,41 @@ func Matches(ctx context.Context, s *client.Session, q comms.SearchRoom) iter.Se
 			q.Before = max(page.From, 1)
 		}
 	}
+}
+
+// RepliesAfter returns the replies above q.After in the thread q.Thread, oldest first.
+func RepliesAfter(ctx context.Context, s *client.Session, q comms.SearchRoom) iter.Seq2[comms.Record, error] {
+	return func(yield func(comms.Record, error) bool) {
+		for {
+			replies, skipped, err := nextReplies(ctx, s, q)
+			if err != nil {
+				yield(comms.Record{}, err)
+				return
+			}
+			for _, rec := range slices.Backward(replies) {
+				if rec.Seq > q.After && !yield(rec, nil) {
+					return
+				}
+			}
+			if skipped == 0 {
+				return
+			}
+			q.After = skipped - 1
+		}
+	}
+}
+
+// nextReplies returns at least the replies between q.After and skipped, newest first. Long ones take several requests.
+func nextReplies(ctx context.Context, s *client.Session, q comms.SearchRoom) (replies []comms.Record, skipped uint64, err error) {
+	for q.Before == 0 || (q.Before > q.After+1 && (skipped == 0 || len(replies) < q.Limit)) {
+		page, err := s.Search(ctx, q)
+		if err != nil {
+			return nil, 0, err
+		}
+		replies, skipped = append(replies, page.Records...), cmp.Or(skipped, page.Skipped)
+		q.Before = max(page.From, 1)
+	}
+	return replies, skipped, nil
 }
 
 // HistoryReader reads a page of a room's history, as a client.Session does.

@@ -32,6 +32,21 @@ func (room Room) Threads(ctx context.Context, first, last uint64, deadline time.
 	return threads, nil
 }
 
+// ReplyAfter returns reply number n, counted from 0, among those above the sequence number after in the thread that
+// contains the record seq. It returns 0 if there are fewer. It may return ErrIndexing.
+func (room Room) ReplyAfter(ctx context.Context, seq, after uint64, n int, deadline time.Time) (uint64, error) {
+	r := room.threadReader(deadline)
+	defer r.close()
+	root, err := r.root(ctx, seq)
+	if err != nil {
+		return 0, err
+	}
+	if replies := within(r.replies(root), comms.Span{after + 1, room.Last}); n < len(replies) {
+		return replies[n], nil
+	}
+	return 0, nil
+}
+
 // Thread returns the root of the thread that contains the record seq, and its newest replies below the sequence
 // number before, unless that is 0. It may return ErrIndexing.
 func (room Room) Thread(ctx context.Context, seq, before uint64, limits Limits) (root uint64, found *Found, err error) {

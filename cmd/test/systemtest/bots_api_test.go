@@ -30,6 +30,7 @@ type apiObject struct {
 	Files   []string `json:"file_ids"`
 	UserID  string   `json:"user_id"`
 	Total   int      `json:"total_count"`
+	Replies *int     `json:"reply_count"`
 	Order   []string
 	Posts   map[string]apiObject
 	Next    string      `json:"next_post_id"`

@@ -318,6 +318,8 @@ func (s *socket) deliver(e bot.Event) error {
 		out.Event, out.Data["reaction"] = "reaction_added", jsonText(s.bot.reactionObject(p, e.User, e.Text))
 	case bot.TypeUnreaction:
 		out.Event, out.Data["reaction"] = "reaction_removed", jsonText(s.bot.reactionObject(p, e.User, e.Text))
+	case bot.TypeGap:
+		out.Event, out.Data["reason"] = "gap", e.Text
 	default:
 		return nil
 	}

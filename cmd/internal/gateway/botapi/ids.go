@@ -36,14 +36,20 @@ const (
 
 // ids makes IDs, and remembers the names behind them. Each token has its own, so that it learns no other's rooms.
 type ids struct {
-	names sync.Map // by the ID's hash
+	names  sync.Map // by the ID's hash
+	hashes sync.Map // by name
 }
 
 // format returns the ID for a stamped message number, or that of the room for 0.
 func (known *ids) format(room string, seq uint64) string {
-	hash := fmt.Sprintf("%.8x", sha256.Sum256([]byte(room)))
-	known.names.LoadOrStore(hash, room)
-	return fmt.Sprintf("%s%010s", hash, strconv.FormatUint(seq, 36))
+	hash, isKnown := known.hashes.Load(room)
+	if !isKnown {
+		hash = fmt.Sprintf("%.8x", sha256.Sum256([]byte(room)))
+		known.names.LoadOrStore(hash, room)
+		known.hashes.Store(room, hash)
+	}
+	number := strconv.FormatUint(seq, 36)
+	return hash.(string) + strings.Repeat("0", max(idLength-hashDigits-len(number), 0)) + number
 }
 
 func (known *ids) channel(room string) string { return known.format(room, 0) }

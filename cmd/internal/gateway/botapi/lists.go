@@ -3,6 +3,7 @@ package botapi
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"iter"
 	"slices"
@@ -24,57 +25,32 @@ type messageSeq = iter.Seq2[bot.Message, error]
 
 // listing holds the messages of one response in their form T. The first always fits, so that paging makes progress.
 type listing[T any] struct {
-	convert            func(bot.Message) T
+	convert            func(bot.Message) (T, error)
 	maxItems, maxBytes int
 
-	items []T
-	sizes []int
-	bytes int
-	next  *T // the nearest item that does not fit, if any
+	items   []T
+	encoded []json.RawMessage // the items as JSON
+	next    *T                // the nearest item that does not fit, if any
 }
 
-func (l *listing[T]) add(m bot.Message) {
-	item := l.convert(m)
-	size := len(jsonText(item))
-	l.items, l.sizes, l.bytes = append(l.items, item), append(l.sizes, size), l.bytes+size
-}
-
-// dropIfFull removes item i if a limit is exceeded, and reports whether it did.
-func (l *listing[T]) dropIfFull(i int) bool {
-	fits := len(l.items) <= l.maxItems && l.bytes <= l.maxBytes
-	if fits || len(l.items) == 1 {
-		return false
-	}
-	l.next, l.bytes = new(l.items[i]), l.bytes-l.sizes[i]
-	l.items, l.sizes = slices.Delete(l.items, i, i+1), slices.Delete(l.sizes, i, i+1)
-	return true
-}
-
-// takeFirst lists the first messages that fit.
-func (l *listing[T]) takeFirst(messages messageSeq) error {
+// take lists the first messages that fit.
+func (l *listing[T]) take(messages messageSeq) error {
+	bytes := 0
 	for m, err := range messages {
+		var item T
+		if err == nil {
+			item, err = l.convert(m)
+		}
 		if err != nil {
 			return err
 		}
-		l.add(m)
-		if l.dropIfFull(len(l.items) - 1) {
+		encoded, _ := json.Marshal(item) // The types of this package cannot fail.
+		if bytes += len(encoded); len(l.items) > 0 && (len(l.items) >= l.maxItems || bytes > l.maxBytes) {
+			l.next = &item
 			break
 		}
+		l.items, l.encoded = append(l.items, item), append(l.encoded, encoded)
 	}
-	return nil
-}
-
-// takeLast lists the last messages that fit, in reverse order.
-func (l *listing[T]) takeLast(messages messageSeq) error {
-	for m, err := range messages {
-		if err != nil {
-			return err
-		}
-		l.add(m)
-		for l.dropIfFull(0) {
-		}
-	}
-	slices.Reverse(l.items)
 	return nil
 }
 
@@ -94,23 +70,23 @@ func selected(messages messageSeq, choose func(bot.Message) (keep, end bool)) me
 }
 
 type postList struct {
-	Order     []string        `json:"order"`
-	Posts     map[string]post `json:"posts"`
-	NextID    string          `json:"next_post_id"`
-	PrevID    string          `json:"prev_post_id"`
-	HasNext   bool            `json:"has_next"`
-	Truncated bool            `json:"truncated,omitempty"` // maxListBytes has shortened the page
+	Order     []string                   `json:"order"`
+	Posts     map[string]json.RawMessage `json:"posts"`
+	NextID    string                     `json:"next_post_id"`
+	PrevID    string                     `json:"prev_post_id"`
+	HasNext   bool                       `json:"has_next"`
+	Truncated bool                       `json:"truncated,omitempty"` // maxListBytes has shortened the page
 }
 
-func (s *session) newListing(size int) *listing[post] {
-	return &listing[post]{convert: s.postObject, maxItems: size, maxBytes: maxListBytes}
+func newListing(size int, convert func(bot.Message) (post, error)) *listing[post] {
+	return &listing[post]{convert: convert, maxItems: size, maxBytes: maxListBytes}
 }
 
-func postListOf(l *listing[post], leading ...post) postList {
-	list := postList{Order: []string{}, Posts: map[string]post{}, HasNext: l.next != nil}
+func postListOf(l *listing[post]) postList {
+	list := postList{Order: []string{}, Posts: map[string]json.RawMessage{}, HasNext: l.next != nil}
 	list.Truncated = list.HasNext && len(l.items) < l.maxItems
-	for _, p := range append(leading, l.items...) {
-		list.Order, list.Posts[p.ID] = append(list.Order, p.ID), p
+	for i, p := range l.items {
+		list.Order, list.Posts[p.ID] = append(list.Order, p.ID), l.encoded[i]
 	}
 	return list
 }
@@ -137,6 +113,24 @@ func (s *session) thread(ctx context.Context, of bot.Message, before uint64) mes
 	}
 }
 
+// threadForwards is like thread, but oldest first. It begins above the number after.
+func (s *session) threadForwards(ctx context.Context, of bot.Message, after uint64) messageSeq {
+	return func(yield func(bot.Message, error) bool) {
+		root, err := s.Root(ctx, of.Room, of.Seq)
+		var first bot.Message
+		if err == nil {
+			first, err = s.Get(ctx, of.Room, root)
+		}
+		if err != nil && !errors.Is(err, bot.ErrNoMessage) { // A thread outlasts its first message.
+			yield(first, err)
+			return
+		}
+		if first.Seq <= after || yield(first, nil) {
+			s.RepliesAfter(ctx, of.Room, of.Seq, after)(yield)
+		}
+	}
+}
+
 // getThread returns the requested post, followed by a page of the others in its thread.
 func (q *request) getThread() (any, error) {
 	query := q.URL.Query()
@@ -154,23 +148,29 @@ func (q *request) getThread() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	others := q.bot.newListing(min(cmp.Or(int(size), maxListed), maxListed))
-	take, before, after := others.takeFirst, from.Seq, uint64(0)
+	messages := q.bot.thread(q.ctx, of, from.Seq)
 	if sign > 0 {
-		take, before, after = others.takeLast, 0, from.Seq
+		messages = q.bot.threadForwards(q.ctx, of, from.Seq)
 	}
-	err = take(selected(q.bot.thread(q.ctx, of, before), func(m bot.Message) (keep, end bool) {
+	convert := q.countingReplies(0)
+	others := newListing(min(cmp.Or(int(size), maxListed), maxListed), convert)
+	err = others.take(selected(messages, func(m bot.Message) (keep, end bool) {
 		isAhead := from.Seq != 0 || fromTime == 0 || cmp.Compare(m.Time, fromTime) == sign
-		return isAhead && m.Seq != of.Seq, m.Seq <= after
+		return isAhead && m.Seq != of.Seq, false
 	}))
 	if err != nil {
 		return nil, err
 	}
+	list := postListOf(others)
 	requested, err := q.bot.Get(q.ctx, of.Room, of.Seq)
-	if errors.Is(err, bot.ErrNoMessage) {
-		return postListOf(others), nil
+	if errors.Is(err, bot.ErrNoMessage) && (len(list.Order) > 0 || from.Seq != 0 || fromTime != 0) {
+		return list, nil
+	} else if err != nil {
+		return nil, err
 	}
-	return postListOf(others, q.bot.postObject(requested)), err
+	p, err := convert(requested)
+	list.Order, list.Posts[p.ID] = slices.Insert(list.Order, 0, p.ID), json.RawMessage(jsonText(p))
+	return list, err
 }
 
 func (q *request) listPosts() (any, error) {
@@ -189,7 +189,7 @@ func (q *request) listPosts() (any, error) {
 	case sinceErr != nil:
 		return nil, badRequest("since must be a Unix time in milliseconds")
 	case since > 0 && p.skip > 0: // The first page ignores per_page.
-		return postListOf(q.bot.newListing(0)), nil
+		return postListOf(newListing(0, nil)), nil
 	case since > 0:
 		p, after.Seq = page{size: maxListed}, 0
 	case p.skip > 10*maxListed:
@@ -198,22 +198,26 @@ func (q *request) listPosts() (any, error) {
 		messages = q.bot.After(q.ctx, room, after.Seq)
 	}
 	newer, older := cmp.Or(query.Get("before"), query.Get("after")), ""
-	shown, read := q.bot.newListing(p.size), 0
-	err = shown.takeFirst(selected(messages, func(m bot.Message) (keep, end bool) {
+	shown, read := newListing(p.size, q.countingReplies(p.size)), 0
+	err = shown.take(selected(messages, func(m bot.Message) (keep, end bool) {
+		end = since > 0 && m.Time <= since
+		if m.Thread != 0 && q.isSet("collapsedThreads") {
+			return false, end
+		}
 		read++
 		if read == p.skip {
 			newer = q.bot.idOf(m)
 		}
-		return read > p.skip, since > 0 && m.Time <= since
+		return read > p.skip, end
 	}))
 	if shown.next != nil {
 		older = shown.next.ID
 	}
+	list := postListOf(shown)
 	if after.Seq != 0 {
-		slices.Reverse(shown.items)
+		slices.Reverse(list.Order)
 		newer, older = older, newer
 	}
-	list := postListOf(shown)
 	list.NextID, list.PrevID = newer, older
 	return list, err
 }
@@ -234,8 +238,8 @@ func (q *request) searchPosts() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	found := q.bot.newListing(p.size)
-	err = found.takeFirst(matches)
+	found := newListing(p.size, func(m bot.Message) (post, error) { return q.bot.postObject(m), nil })
+	err = found.take(matches)
 	return postListOf(found), err
 }
 

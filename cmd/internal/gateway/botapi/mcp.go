@@ -156,8 +156,8 @@ func (s *session) toolMessageFrom(m bot.Message, offset int) toolMessage {
 // listForTool returns the first messages that fit into a result, and whether there are more.
 func (s *session) listForTool(messages messageSeq, limit int) (out toolMessages, hasMore bool, err error) {
 	l := listing[toolMessage]{maxItems: limit, maxBytes: maxToolBytes, items: []toolMessage{}}
-	l.convert = func(m bot.Message) toolMessage { return s.toolMessageFrom(m, 0) }
-	err = l.takeFirst(messages)
+	l.convert = func(m bot.Message) (toolMessage, error) { return s.toolMessageFrom(m, 0), nil }
+	err = l.take(messages)
 	return toolMessages{Messages: l.items}, l.next != nil, err
 }
 

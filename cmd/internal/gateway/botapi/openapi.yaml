@@ -45,7 +45,8 @@ paths:
         Send the token in the Authorization header, or within 10 s in the action authentication_challenge. The other actions are
         ping and user_typing. The events are hello, posted, post_edited, post_deleted, reaction_added and reaction_removed; the bot's
         own are omitted. The client must answer pings within 30 s, and gets events only while it does. An event counts as acknowledged
-        once it is sent. A new connection first gets the unacknowledged events of the last hour.
+        once it is sent. A new connection first gets the unacknowledged events of the last hour. px adds the event gap: messages of the
+        channel in broadcast were not delivered, because they expired, were lost or are part of a bot loop, or for data.reason.
       security: []
       responses:
         '101': {description: Success}
@@ -328,6 +329,7 @@ paths:
         - {$ref: '#/components/parameters/before'}
         - {$ref: '#/components/parameters/after'}
         - {$ref: '#/components/parameters/since'}
+        - {name: collapsedThreads, in: query, schema: {type: boolean, default: false}, description: Omit the replies.}
       responses:
         '200': {description: Success, content: {application/json: {schema: {$ref: '#/components/schemas/PostList'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -478,7 +480,7 @@ components:
       properties:
         channel_id: {type: string}
         message: {type: string, description: Up to 256 KiB.}
-        props: {description: 'Up to 512 KiB. The text of props.attachments is appended to message. An edit keeps the one that it omits.'}
+        props: {description: 'Up to 512 KiB. The text of props.attachments is appended to message. An edit keeps the one that it omits. Other props are dropped.'}
         root_id: {type: string, description: Any post of the thread to reply in.}
         file_ids: {type: array, items: {type: string}, maxItems: 10}
         pending_post_id:
@@ -494,6 +496,10 @@ components:
         root_id: {type: string, description: 'For a reply, the first post of its thread; otherwise empty.'}
         message: {type: string}
         create_at: {type: integer, description: Unix milliseconds.}
+        update_at: {type: integer, description: 'Equals create_at, also after an edit or a reaction, except in the event post_edited.'}
+        reply_count:
+          type: integer
+          description: The replies in the post's thread. Search results, events and the responses to changes omit it.
         edit_at: {type: integer, description: 'Equals create_at if the post was edited, and is otherwise 0.'}
         props:
           type: object

@@ -24,6 +24,7 @@ type post struct {
 	EditAt    int64             `json:"edit_at"` // equals CreateAt if the post is edited, because px keeps no such time
 	DeleteAt  int64             `json:"delete_at"`
 	PendingID string            `json:"pending_post_id"`
+	Replies   *int              `json:"reply_count,omitempty"` // in its thread; see countingReplies
 	Props     map[string]string `json:"props"`
 	FileIDs   []string          `json:"file_ids"`
 	Metadata  struct {
@@ -62,6 +63,32 @@ func (s *session) postObject(m bot.Message) post {
 	return p
 }
 
+// countingReplies returns a function like postObject that also counts the replies, for the messages of one room. expected
+// is how many neighbouring messages it will get, whose threads it then counts with few requests.
+func (q *request) countingReplies(expected int) func(bot.Message) (post, error) {
+	reach := uint64(min(2*expected, comms.MaxPage/2-1))
+	counts := map[uint64]int{}
+	return func(m bot.Message) (post, error) {
+		root := cmp.Or(m.Thread, m.Seq)
+		span := comms.ListThreads{Room: m.Room, From: max(root-min(root, reach), 1), To: root + reach}
+		for _, isKnown := counts[root]; !isKnown; _, isKnown = counts[root] {
+			list, err := q.bot.Threads(q.ctx, span)
+			if err != nil {
+				return post{}, err
+			}
+			for ; span.From <= list.To; span.From++ {
+				counts[span.From] = 0
+			}
+			for _, thread := range list.Threads {
+				counts[thread.Root] = thread.Older + len(thread.Replies)
+			}
+		}
+		p := q.bot.postObject(m)
+		p.Replies = new(counts[root])
+		return p, nil
+	}
+}
+
 // filesOf returns the messages of all files of m, which may be one itself.
 func filesOf(m bot.Message) []bot.Message {
 	if m.File.Name == "" {
@@ -81,7 +108,10 @@ func (q *request) message(id string) (bot.Message, error) {
 
 func (q *request) getPost() (any, error) {
 	m, err := q.message(q.PathValue("post_id"))
-	return q.bot.postObject(m), err
+	if err != nil {
+		return nil, err
+	}
+	return q.countingReplies(0)(m)
 }
 
 func (q *request) createPost() (any, error) {
@@ -159,7 +189,8 @@ func (q *request) editPost() (any, error) {
 	if err := q.bot.Rewrite(q.ctx, m.Room, m.Seq, text); err != nil {
 		return nil, err
 	}
-	return q.getPost()
+	m, err = q.bot.Get(q.ctx, m.Room, m.Seq)
+	return q.bot.postObject(m), err
 }
 
 func (q *request) deletePost() (any, error) {

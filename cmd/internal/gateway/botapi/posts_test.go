@@ -17,12 +17,10 @@ func TestListingKeepsWithinItsBytes(t *testing.T) {
 			}
 		}
 	}
-	for limit, want := range map[int]string{1: "a e", 9: "ab ed", 16: "abcccccccc edcccccccc"} {
-		first := listing[string]{convert: func(m bot.Message) string { return m.Text }, maxItems: 9, maxBytes: limit}
-		last := first
-		_, _ = first.takeFirst(messages), last.takeLast(messages)
-		if got := strings.Join(first.items, "") + " " + strings.Join(last.items, ""); got != want {
-			t.Errorf("%d bytes: got %q, want %q", limit, got, want)
+	for limit, want := range map[int]string{1: "a", 9: "ab", 16: "abcccccccc"} {
+		l := listing[string]{convert: func(m bot.Message) (string, error) { return m.Text, nil }, maxItems: 9, maxBytes: limit}
+		if err := l.take(messages); err != nil || strings.Join(l.items, "") != want {
+			t.Errorf("%d bytes: got %q, %v; want %q", limit, l.items, err, want)
 		}
 	}
 }
