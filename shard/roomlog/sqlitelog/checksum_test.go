@@ -68,9 +68,10 @@ func TestChecksumsDetectChangesExceptThoseOfEarlierReleases(t *testing.T) {
 	}
 }
 
-func TestAlteredBanIsCorrectedBeforeTheFirstScrub(t *testing.T) {
+func TestAlteredBanIsCorrectedBeforeItsPartitionIsServed(t *testing.T) {
 	t.Parallel()
-	l, ctx := open(t, t.TempDir()), t.Context()
+	dir, ctx := t.TempDir(), t.Context()
+	l := open(t, dir)
 	own := acquireWithRoom(t, l, 3)
 	ban := comms.Fact{Key: comms.FactRole + "eve", Value: comms.RoleBanned}
 	records := []roomlog.Record{
@@ -85,11 +86,12 @@ func TestAlteredBanIsCorrectedBeforeTheFirstScrub(t *testing.T) {
 		t.Fatal(err)
 	}
 	for got := ""; got != ban.Value; { // On a busy machine, a pass may time out.
-		l.verifySettings(ctx, &scrubCursor{}, []int{3})
-		_, info, err := l.Head(ctx, 3, "go")
-		if err != nil {
-			t.Fatal(err)
+		restarted := open(t, dir)
+		next, acquireErr := restarted.Acquire(ctx, 3, own, own)
+		_, info, err := restarted.Head(ctx, 3, "go")
+		got, own = info.Facts[ban.Key], next
+		if isCorrected := got == ban.Value; err != nil || isCorrected != errors.Is(acquireErr, roomlog.ErrConflict) {
+			t.Fatalf("got the role %q and the errors %v and %v; a correction must end the epoch", got, acquireErr, err)
 		}
-		got = info.Facts[ban.Key]
 	}
 }

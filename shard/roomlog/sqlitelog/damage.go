@@ -120,8 +120,6 @@ type scrubCursor struct {
 	partition int
 	room      string          // the room being read, or the previous one if replay is nil
 	replay    *roomlog.Replay // of the records that have been read
-
-	unverified int // the first partition that verifySettings has not finished
 }
 
 // scrub continues to read the given partitions, which are sorted. The reads themselves record any damage.
@@ -132,9 +130,6 @@ func (l *Log) scrub(ctx context.Context, partitions []int) {
 	}
 	defer c.mu.Unlock()
 	if !c.finished.IsZero() && time.Since(c.finished) < scrubInterval {
-		return
-	}
-	if !l.verifySettings(ctx, c, partitions) {
 		return
 	}
 	deadline := time.Now().Add(scrubSlice)

@@ -86,7 +86,8 @@ type partitionFile struct {
 	lostTail        atomic.Bool  // the file was replaced since Acquire, so acknowledged records may be missing
 	isDoubtful      atomic.Bool  // a sync has failed, so the write-ahead log may be incomplete on disk
 
-	endless sync.Map // set of the names of the rooms whose newest records are unreadable
+	verified sync.Once // see Log.verifySettings
+	endless  sync.Map  // set of the names of the rooms whose newest records are unreadable
 
 	fingerprint atomic.Pointer[string] // of the file that was opened last; see Log.Origin
 

@@ -46,6 +46,7 @@ func (l *Log) Owner(ctx context.Context, partition int) (o roomlog.Owner, err er
 func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
 	p := l.fileOf(partition)
 	p.inheritDoubt()
+	p.verified.Do(func() { l.verifySettings(partition) }) // A correction ends the epoch, so the caller tries again.
 	to.Epoch, to.Released, to.NextName, to.NextAddr, to.Handover = max(from.Epoch+1, to.Epoch), false, "", "", nil
 	outcomeKnown, err := p.ownerTx(true, func(ctx context.Context, c *sql.Conn) error {
 		now, err := readOwner(ctx, c)

@@ -197,13 +197,15 @@ func (q pageQuery) runVerified(ctx context.Context, db *pool, roomID int64) ([]r
 // run reads the page. isFull reports whether it has reached one of its limits.
 func (q pageQuery) run(ctx context.Context, db *pool, roomID int64) (records []roomlog.Record, isFull bool, err error) {
 	query := "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key ASC LIMIT ?"
+	run := db.QueryContext
 	if q.backward {
 		query = "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT ?"
 	} else if q.onlySettings {
 		query = fmt.Sprintf("SELECT * FROM records WHERE key BETWEEN ? AND ? AND kind & %d IN (%d, %d, %d) ORDER BY key LIMIT ?",
 			kindBits, roomlog.KindCreated, roomlog.KindTopic, roomlog.KindSet)
+		run = db.DB.QueryContext // It may pass all of the room's messages.
 	}
-	rows, err := db.QueryContext(ctx, query, roomID<<roomShift|int64(q.from), roomID<<roomShift|int64(q.to), q.limit)
+	rows, err := run(ctx, query, roomID<<roomShift|int64(q.from), roomID<<roomShift|int64(q.to), q.limit)
 	if err != nil {
 		return nil, false, err
 	}

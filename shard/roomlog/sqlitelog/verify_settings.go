@@ -30,35 +30,14 @@ func (l *Log) CheckSettings(ctx context.Context, partition int, room string) (ro
 	}
 }
 
-// Damage usually appears at a start, when the kernel's cache is empty, and the first scrub of a large server takes hours.
-// A quicker pass, which skips the messages, therefore precedes it.
-const (
-	verifySlice   = 250 * time.Millisecond // of each health check
-	verifyTimeout = time.Second            // for one partition; the scrub covers the rooms that this leaves out
-)
+// verifyTimeout limits how long verifySettings delays a partition. The scrub covers the rooms that this leaves out.
+const verifyTimeout = time.Second
 
-// verifySettings continues that pass, and reports whether it has ended.
-func (l *Log) verifySettings(ctx context.Context, c *scrubCursor, partitions []int) (isDone bool) {
-	deadline := time.Now().Add(verifySlice)
-	for _, partition := range partitions {
-		if partition < c.unverified {
-			continue
-		}
-		if time.Now().After(deadline) {
-			return false
-		}
-		l.verifySettingsIn(ctx, partition)
-		c.unverified = partition + 1
-	}
-	c.unverified = math.MaxInt
-	return true
-}
-
-// verifySettingsIn corrects the settings of a partition's rooms. The scrub retries and reports what fails here.
-func (l *Log) verifySettingsIn(ctx context.Context, partition int) {
-	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
+// verifySettings corrects the settings of a partition's rooms before this process first serves them. Damage usually appears
+// at a start, when the kernel's cache is empty. The scrub retries and reports what fails here.
+func (l *Log) verifySettings(partition int) {
+	ctx, cancel := context.WithTimeout(context.Background(), verifyTimeout)
 	defer cancel()
-	defer l.closeAfterRead(partition)()
 	for info, err := range roomlog.EachRoom(ctx, l, partition, "") {
 		if err != nil {
 			return
