@@ -39,9 +39,14 @@ type Message struct {
 
 // isMessage reports whether a record is a whole message or its first part, and is not deleted.
 func isMessage(rec comms.Record) bool {
-	_, isChange := rec.Fields.Fact()
 	part, _ := comms.FindPart(rec.ID)
-	return rec.Kind == comms.KindMessage && !isChange && rec.Fields.Change() != comms.ChangeDeleted && part.Number <= 1
+	return part.Number <= 1 && hasText(rec)
+}
+
+// hasText reports whether a record is any part of a message, and is not deleted.
+func hasText(rec comms.Record) bool {
+	_, isChange := rec.Fields.Fact()
+	return rec.Kind == comms.KindMessage && !isChange && rec.Fields.Change() != comms.ChangeDeleted
 }
 
 // converter turns the records of one room into messages.
@@ -313,7 +318,16 @@ func (b *Bot) locateMatches(ctx context.Context, rooms []string, text string, li
 		}
 		rooms = slices.DeleteFunc(named, func(room string) bool { return !slices.Contains(rooms, room) })
 	}
-	return query.Newest(ctx, b.Session, query.NewSearch(words, rooms...), limit, isMessage)
+	standsFor := map[[2]string]uint64{} // the part that stands for each long message
+	return query.Newest(ctx, b.Session, query.NewSearch(words, rooms...), limit, func(rec comms.Record) bool {
+		part, isPart := comms.FindPart(rec.ID)
+		if !isPart || !hasText(rec) {
+			return hasText(rec)
+		}
+		message := [2]string{rec.User, part.Of}
+		standsFor[message] = cmp.Or(standsFor[message], rec.Seq)
+		return standsFor[message] == rec.Seq
+	})
 }
 
 // Collect returns the first messages of a sequence, at most limit, which must be positive.

@@ -111,3 +111,16 @@ func TestSocketReportsAGap(t *testing.T) {
 		team.must(err)
 	}
 }
+
+func TestBotFindsALongMessageOnceByAnyPart(t *testing.T) {
+	t.Parallel()
+	team := startBotTeam(t)
+	text := "alpha " + strings.Repeat("a.b filler ", comms.MaxContent/4) + "omega"
+	team.say("general", 0, text)
+	for _, words := range []string{"alpha", "filler", "omega", "a.b", "from:ada"} {
+		found, err := team.bob.Find(t.Context(), []string{"general"}, words, 5)
+		if err != nil || len(found) != 1 || found[0].Text != text {
+			t.Errorf("%s: got %d messages and %v, want the whole message", words, len(found), err)
+		}
+	}
+}

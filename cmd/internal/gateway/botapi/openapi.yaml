@@ -499,7 +499,9 @@ components:
         update_at: {type: integer, description: 'Equals create_at, also after an edit or a reaction, except in the event post_edited.'}
         reply_count:
           type: integer
-          description: The replies in the post's thread. Search results, events and the responses to changes omit it.
+          description: |
+            The replies in the post's thread, without the files that are attached to replies. Search results, events and the
+            responses to changes omit it.
         edit_at: {type: integer, description: 'Equals create_at if the post was edited, and is otherwise 0.'}
         props:
           type: object
