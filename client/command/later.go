@@ -36,6 +36,8 @@ func (r Resolver) resolveLater(line syntax.Parsed, sight pending.Sight) (intent 
 		intent.Does = "Mark as done:" + intent.Does
 	case errors.Is(err, timetext.ErrSyntax) && line.Command == "remind":
 		return refusal("use a time such as 2h or 3pm, or a text too: /remind me to call Bob at 3pm")
+	case errors.Is(err, timetext.ErrRepetition) && line.Command == "remind":
+		return refusal("use /remind me every weekday at 9am to TEXT; to post in a room, use /schedule every weekday 9am: TEXT")
 	case errors.Is(err, timetext.ErrNoZone):
 		intent.Does = err.Error() // Run rejects the line, which then stays in the input.
 	case err != nil:
@@ -107,12 +109,13 @@ func parseNote(args string, now time.Time) (Note, error) {
 	if isLast {
 		rest, when = timetext.CutEnd(text, now)
 	}
+	isTime, isPart := timetext.IsTime(when, now), isLast && timetext.EndsInPart(rest)
 	switch {
-	case timetext.IsRepetition(when) && !timetext.IsTime(when, now):
+	case (!isTime || isPart) && timetext.IsRepetition(args):
 		return Note{}, timetext.ErrRepetition
-	case comms.IsBlank(rest) || !timetext.IsTime(when, now):
+	case comms.IsBlank(rest) || !isTime:
 		return Note{}, errNoteUsage
-	case timetext.IsUnclear(when, rest, now), isLast && timetext.EndsInPart(rest):
+	case isPart || timetext.IsUnclear(when, rest, now):
 		return Note{}, errUnclearTime
 	}
 	due, err := parseWhen(when, now)

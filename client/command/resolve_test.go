@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/internal/timetext"
 	"positivity-exchange/client/people"
 	"positivity-exchange/client/query"
 	"positivity-exchange/client/state"
@@ -183,10 +184,11 @@ func TestRemindFindsTheTimeOfANote(t *testing.T) {
 
 func TestRemindWithoutANote(t *testing.T) {
 	for args, want := range map[string]string{
-		"me to call Bob":           errNoteUsage.Error(),
-		"me to 3pm":                errNoteUsage.Error(),
-		"@bob to call at 3pm":      errNoteUsage.Error(),
-		"me to call Bob yesterday": "that time has passed",
+		"me to call Bob":                 errNoteUsage.Error(),
+		"me to water every other Friday": timetext.ErrRepetition.Error(),
+		"me to 3pm":                      errNoteUsage.Error(),
+		"@bob to call at 3pm":            errNoteUsage.Error(),
+		"me to call Bob yesterday":       "that time has passed",
 
 		"me in 2 hours": "Remind you today 14:00 of bob's message of 12:00, “fine”",
 		"#4 tomorrow":   "Remind you Tue 24 Nov 09:00 of your message of 12:00, “at three”",

@@ -351,7 +351,7 @@ func (e Entry) Reminder(now time.Time) later.Entry {
 	reminder := later.Entry{Room: e.Notes, Seq: e.Seq, Sent: e.NoteTime, Due: e.Due + (Grace + clockSlack).Milliseconds()}
 	if e.Stage == Returned {
 		reminder.Due = now.UnixMilli()
-	} else if e.Occurred != 0 {
+	} else if e.IsReminder() { // Before the first occurrence, the note is only listed in Later.
 		reminder.Due = e.Occurred
 	}
 	return reminder

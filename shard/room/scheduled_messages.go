@@ -68,7 +68,7 @@ func (f *Facts) replacingScheduled(stored, next schedule.Entry, now time.Time) s
 	switch {
 	case next.Occurred != 0:
 		return scheduledFacts{reminder, entry}
-	case next.IsReminder() && next.Stage != schedule.Returned: // The last occurrence stays until the user is done with it.
+	case next.IsReminder() && next.Stage == schedule.Waiting && f.Set[reminder.Key] != "": // It may be an unread occurrence.
 		reminder = comms.Fact{}
 	}
 	switch {

@@ -77,6 +77,7 @@ func TestLongWebRepeatMenus(t *testing.T) {
 	ada.typeText("stand-up")
 	ada.click("#schedule", "")
 	fill("#schedule-draft", day, "every week")
+	ada.await("!$('.presets').checkVisibility()")
 	ada.saveScreenshot("repeat")
 	ada.click("#schedule-draft .primary", "")
 	ada.see("#notice", "to #general, repeats every Tue at 09:30 (Europe/Berlin)")

@@ -109,6 +109,7 @@ func TestSeriesOfReminders(t *testing.T) {
 		bob.run("/remind me to water the plants every day at 8am")
 		bob.awaitSeries("Reminder for Sat 1 08:00, repeats every day at 08:00 (UTC)")
 		series := bob.st.Personal.Scheduled()[0]
+		w.await("the note in Later", func() bool { return len(bob.st.Personal.Kept()) == 1 && bob.st.Reminders() == nil })
 		expectReminder := func(day int) {
 			t.Helper()
 			want := time.Date(2000, 1, day, 8, 0, 0, 0, time.UTC).UnixMilli()
@@ -121,11 +122,11 @@ func TestSeriesOfReminders(t *testing.T) {
 		bob = w.restartAt(1, 8, 0)
 		expectReminder(1)
 		bob.do(func() { bob.MarkDone(series.Notes, series.Seq) })
-		w.await("an empty list", func() bool { return len(bob.st.Personal.Kept()) == 0 })
+		w.pass(time.Second)
 		bob.run("/schedule move %d every day 8:00", series.Seq)
 		bob.awaitNotice("Reminder for")
-		if kept := bob.st.Personal.Kept(); len(kept) != 0 {
-			t.Errorf("a change has brought back %v", kept)
+		if kept, back := bob.st.Personal.Kept(), bob.st.Reminders(); len(kept) != 1 || back != nil {
+			t.Errorf("Later has %v, of which %v is unread; want only the dismissed reminder", kept, back)
 		}
 		bob = w.restartAt(5, 20, 0)
 		expectReminder(5)
