@@ -202,8 +202,12 @@ func checkAccountAction(c ChangeName) error {
 	case AdmitKey, SignOnInvited:
 		_, err = decodeKey(c.Key)
 		err = cmp.Or(err, hashErr)
-	case AddCode, FirstCode, RecoverCode, Invite, InviteOperator, AcceptInvitation:
+	case AddCode, FirstCode, RecoverCode, Invite, InviteOperator, AcceptInvitation, EmailFirstCode, VerifyEmail, NoteEmailed:
 		err = hashErr
+	case SetEmail, EmailInvitation, TestEmail:
+		err = cmp.Or(CheckEmailAddress(c.Value), hashErr)
+	case SuspendEmail:
+		err = CheckEmailAddress(c.Value)
 	case InviteExternal:
 		err = cmp.Or(hashErr, CheckRoomName(c.Value))
 		if err == nil && (!IsPrivate(c.Value) || RoomPeople(c.Value) != nil) {
@@ -232,7 +236,7 @@ func checkAccountAction(c ChangeName) error {
 		room, _, _ := strings.Cut(c.Value, " ")
 		err = CheckRoomName(room)
 	case UnclaimName, UseName, LeaveName, StayName, DeleteName, AddPasskey, RequireSignOn, ExemptName,
-		OfferSignOn, SetSignOnAge,
+		OfferSignOn, SetSignOnAge, ConfigureEmail, Unsubscribe,
 		SetDisplayName, SetPicture, ClearProfile, SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey,
 		KeepName, UnkeepName, UnblockName, AppointName, DismissName, NoteAct, NoteFiles, RevokeInvitation,
 		SetDoor, SetAccess, SetTeamName, FinishSetup, ChangeSettings, SetHostKey, RetireBot, AdoptBot, SetBotCreators,

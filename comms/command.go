@@ -145,6 +145,9 @@ type ListDevices struct {
 	// Webhooks requests the webhooks and read tokens of all accounts from a router instead. Only operators may set it.
 	Webhooks bool   `json:"webhooks,omitempty"`
 	After    string `json:"after,omitempty"` // with Webhooks: the DeviceList.Next of the previous page
+
+	// Unsent requests DeviceList.Unsent from a router instead. Only operators may set it.
+	Unsent bool `json:"unsent,omitempty"`
 }
 
 // Quit ends the session. The server sends Goodbye and closes the connection.

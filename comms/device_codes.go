@@ -38,6 +38,9 @@ type DeviceList struct {
 	PushEndpoint string `json:"push_endpoint,omitempty"` // the endpoint of the requesting device's subscription, if it has one
 
 	Identity string `json:"identity,omitempty"` // e-mail address or subject of the requesting user's single sign-on identity
+
+	Email  Email    `json:"email,omitzero"`   // of the requesting user
+	Unsent []string `json:"unsent,omitempty"` // the users who are waiting for an EmailFirstCode; see ListDevices.Unsent
 }
 
 // Device is a computer, program or webhook that holds one of an account's keys.

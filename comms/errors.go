@@ -57,6 +57,8 @@ const (
 	CodeRoomExists   = "room_exists"
 	CodeJoined       = "already_joined"
 	CodeNotJoined    = "not_joined"
+	CodeEmailPending = "email_pending"   // the email is being sent; repeat the request for its outcome
+	CodeEmailFailed  = "email_failed"    // the mail server is unavailable, or rejects the sender
 	CodeConflict     = "id_conflict"     // the client message ID was already used for different content
 	CodeEditConflict = "edit_conflict"   // the message does not have the text that the edit replaces; see SetFact.Replaces
 	CodeOutOfOrder   = "out_of_order"    // an earlier rejected message must be resent first

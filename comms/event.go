@@ -237,6 +237,8 @@ type Done struct {
 	Room string `json:"r"`
 	Tag  string `json:"tag,omitempty"`
 	Head uint64 `json:"head,omitempty"` // the room's newest sequence number after a SetFact, if the user may read the room
+
+	Answer string `json:"answer,omitempty"` // the mail server's answer, after a request from NewEmailRequest
 }
 
 // NamesTaken lists names that guests recently posted under in a room and that have since been registered.

@@ -33,6 +33,10 @@ type ServerInfo struct {
 
 	FileLimit int64 `json:"file_limit,omitempty"` // see FileSizeLimit
 
+	// Only users with an account receive these.
+	SendsEmail    bool `json:"email,omitempty"`          // the operator has connected a mail server
+	EmailRejected bool `json:"email_rejected,omitempty"` // see Email.Rejected
+
 	// StampsSince is the time, in Unix milliseconds, from which the bots' HTTP API includes a message's time in its ID.
 	// Only bots receive it. See StampPosts.
 	StampsSince int64 `json:"stamps_since,omitempty"`

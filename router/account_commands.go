@@ -131,8 +131,10 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	switch {
 	case command.Access:
 		return c.listAccess(command.User)
-	case command.Webhooks && !c.isOperator():
+	case (command.Webhooks || command.Unsent) && !c.isOperator():
 		return *accounts.ErrNotOperator
+	case command.Unsent:
+		return comms.DeviceList{Devices: []comms.Device{}, Unsent: names.AwaitingEmail(time.Now())}
 	case command.Webhooks:
 		list := comms.DeviceList{}
 		list.Devices, list.Next = names.AllWebhooks(command.After)
@@ -145,7 +147,7 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 		list := comms.DeviceList{Devices: names.Devices(user, key), Phone: names.PushTarget(user).String(), Recoveries: names.Recoveries(user)}
 		list.PushKey = names.PushKey().Public
 		account, _ := names.Entry(user)
-		list.Identity = account.Identity.Label()
+		list.Identity, list.Email = account.Identity.Label(), account.Email()
 		if own := names.Subscriptions(user, key); len(own) > 0 {
 			list.PushEndpoint = own[0].Endpoint
 		}

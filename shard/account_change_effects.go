@@ -52,7 +52,7 @@ func (s *Server) notifyAccountChanges(users accounts.Concerned) {
 				if !users.Has(user) {
 					continue
 				}
-				r.SetPushEnabled(s.notifier.HasTargets(user))
+				r.SetPushEnabled(s.isNotified(user))
 				r.DeleteStaleClientState(s.opts.Accounts)
 				p.scheduleRoom(r)
 			}

@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/mail"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/query"
@@ -58,6 +59,14 @@ func (req request) changeAccount(c comms.ChangeName) {
 		return
 	}
 	defer p.mu.Unlock()
+	var email *mail.Request
+	if comms.SendsEmail(c.Do) {
+		if email = req.acceptEmail(c); email == nil {
+			return
+		}
+		c = email.Change
+	}
+	var before accounts.Entry
 	known := s.server.opts.Accounts
 	p.queueChange(req.actor, r, roomlog.KindName, &room.Change{
 		Replaced: former,
@@ -83,6 +92,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 				record.Content = roomlog.NameContent(exception, act)
 				return exception.Key != "", err
 			}
+			before, _ = known.Entry(c.User)
 			entry, err := known.Change(c, s.server.recordTime())
 			if err != nil || entry.Key == "" && len(former) == 0 {
 				return false, err
@@ -105,6 +115,12 @@ func (req request) changeAccount(c comms.ChangeName) {
 			}
 			if err == nil && c.Do == comms.SetException {
 				s.server.logger.Info("rebalancing", "change", act.Did, "reason", c.Why)
+			}
+			if err == nil {
+				s.server.warnFormerAddress(c, &before)
+			}
+			if email != nil {
+				err = s.server.sendEmail(email, err)
 			}
 			req.replyToChange(err, accounts.Room)
 		},

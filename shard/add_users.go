@@ -173,7 +173,7 @@ func (s *Server) openPartitionsWithAdditions() {
 		for id := range isChecked {
 			owner, _ := table.Owner(id)
 			switch {
-			case owner.Boot != self.Boot, !s.opts.Accounts.HasBots() && !s.opts.Accounts.HasPushTargets():
+			case owner.Boot != self.Boot, !s.opts.Accounts.HasBots() && !s.opts.Accounts.HasNotifiedUsers():
 				isChecked[id] = false
 			case isChecked[id], s.findPartition(id) != nil:
 				isChecked[id] = true

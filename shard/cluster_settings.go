@@ -1,10 +1,12 @@
 package shard
 
 import (
+	"cmp"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/mail"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
 )
@@ -18,8 +20,14 @@ type Settings struct {
 	Push      push.Poster     // delivers push notifications to ntfy topics
 	WebPush   *push.WebPoster // delivers push notifications to browsers; nil disables Web Push
 	PushDelay time.Duration   // how long a message may stay unread before it is pushed
+	Email     mail.Config     // the zero value disables email
 	Rooms     []comms.Room    // from another shard's rooms file; treated like those of Options.Rooms that are not omitted
 	IsStale   bool            // the settings may have changed, so the default retention periods delete nothing
+}
+
+// shortestDelay returns how long a message stays unread before any notification.
+func (s Settings) shortestDelay() time.Duration {
+	return min(s.PushDelay, cmp.Or(s.Email.Delay, s.PushDelay))
 }
 
 // currentSettings is an immutable snapshot of a Server's settings.

@@ -32,7 +32,7 @@ type userPresence struct {
 // noticeRecord passes what a stored record means for notifications to the checker. The caller holds mu.
 func (p *partition) noticeRecord(rec *roomlog.Record) {
 	s := p.server
-	if s.opts.Nodes == nil || !s.opts.Accounts.HasPushTargets() {
+	if s.opts.Nodes == nil || !s.opts.Accounts.HasNotifiedUsers() {
 		return
 	}
 	if !comms.IsPersonal(rec.Room) {
@@ -46,6 +46,11 @@ func (p *partition) noticeRecord(rec *roomlog.Record) {
 		// The former setting is gone, and the messages that it has silenced must not notify now.
 		p.recordUserActive(user, rec.Time)
 	}
+}
+
+// isNotified reports whether a user gets push notifications or email. The user's clients then report their activity.
+func (s *Server) isNotified(user string) bool {
+	return s.notifier.HasTargets(user) || s.opts.Accounts.GetsEmail(user)
 }
 
 // recordUserActive records that a user was active in a client at a time, so that earlier messages do not notify. The

@@ -38,7 +38,7 @@ func newRoom(p *partition, name string, head roomHead, tail []*room.Message, cli
 	}
 	r := room.Open(name, past, p.server.limits())
 	if comms.IsPersonal(name) {
-		r.SetPushEnabled(p.server.notifier.HasTargets(comms.RoomPeople(name)[0]))
+		r.SetPushEnabled(p.server.isNotified(comms.RoomPeople(name)[0]))
 	}
 	return &openRoom{
 		Room: r, partition: p, usedAt: time.Now(), takenNames: r.GuestNamesNowRegistered(p.server.opts.Accounts),

@@ -64,6 +64,7 @@ func (s *Server) maintainLoop(ctx context.Context) {
 		}
 		staleSessions = staleSessions && s.closeStaleSecretSessions()
 		s.opts.Health.Set(probePush, s.notifier.Faults(time.Now())...)
+		s.opts.Health.Set(probeEmail, s.mailer.Faults(time.Now())...)
 		next := idleInterval
 		for _, p := range s.open.allPartitions() {
 			for _, ring := range p.maintain(time.Now()) {

@@ -60,7 +60,7 @@ func (req request) setFact(c comms.SetFact) {
 	}
 	if c.Live {
 		r.ring.Notice(comms.AppendEvent(nil, comms.FactTold{Room: c.Room, Key: c.Key, Value: c.Value}))
-		if s.server.notifier.HasTargets(a.User) {
+		if s.server.isNotified(a.User) {
 			p.recordUserActive(a.User, time.Now().UnixMilli())
 		}
 		p.mu.Unlock()

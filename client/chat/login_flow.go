@@ -187,6 +187,7 @@ func (c *Controller) enterRooms() {
 	}
 	c.dropPublicRooms()
 	c.remindOfSignOn("")
+	c.warnOfRejectedEmail(comms.ServerInfo{})
 	c.joinPersonalRoom()
 	for _, r := range c.st.Rooms {
 		if c.joinsAtLogin(r) {

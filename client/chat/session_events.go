@@ -89,6 +89,7 @@ func (c *Controller) Apply(e client.Event) {
 		if e.Server.External != before.Server.External {
 			c.changeAccountKind()
 		}
+		c.warnOfRejectedEmail(before.Server)
 		c.joinDefaultRooms() // The router may have read the new account only after the login.
 	case client.RoomLink:
 		if e.State == client.LinkUp {

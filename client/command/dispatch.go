@@ -61,6 +61,7 @@ type Program interface {
 	Share(client.Pending) bool  // posts a record in any room, without opening that room
 	Hook(room string) bool      // creates a webhook that posts to the room as the user
 	Phone(args string) bool     // configures or shows push notifications
+	Email(args string) bool     // changes or shows the email address
 	Pause(args string) bool     // silences notifications for a time
 	// Follow stores whether the user follows a thread of the active room.
 	Follow(root uint64, follows bool) bool

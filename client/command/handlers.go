@@ -113,6 +113,7 @@ func handlers() map[string]handler {
 		"webhook":        {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.Hook(cmp.Or(line.Room, p.State().Active)) }},
 		"bot":            {complete: completeBot, run: runBot},
 		"push":           {run: withArgs(Program.Phone)},
+		"email":          {run: withArgs(Program.Email)},
 		"set":            {run: func(p Program, line syntax.Parsed) bool { return p.Set(line.Args) }},
 		"where":          {complete: completeAnyRoom, run: infallible(runWhere)},
 		"whoami":         {run: infallible(runWhoAmI)},

@@ -104,6 +104,8 @@ func (s *session) act(a action) {
 		s.savePasskey(a)
 	case "bot":
 		s.manageBots(a.Text)
+	case "email":
+		s.manageEmail(a.Text)
 	case "revoke":
 		s.revokeDevice(a.Text)
 	}

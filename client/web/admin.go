@@ -61,8 +61,13 @@ func (s *session) administer(args string) {
 	d.done, d.acting, s.panel.err = chat.AdminResult{}, action != "", ""
 	admin, view, request := chat.Admin{Session: s.chat.Session(), Web: s.opts.Web}, d.view, d.requests
 	s.effects.RequestWithTimeout(chat.PageTimeout, func(ctx context.Context) func() {
-		done, failure := runAdminLines(ctx, admin, action)
+		acting, cancel := context.WithTimeout(ctx, chat.PageTimeout-chat.RequestTimeout) // Loading the view needs the rest.
+		defer cancel()
+		done, failure := runAdminLines(acting, admin, action)
 		loaded, err := admin.Run(ctx, view)
+		if err == nil && view == "invitations" && admin.Session.Server().SendsEmail {
+			loaded.Unsent, err = admin.Session.UsersAwaitingEmail(ctx)
+		}
 		if done.Changed != "" {
 			s.handler.profiles.Fetch(ctx, admin.Session, done.Changed) //nolint:errcheck // the cache also refreshes itself
 		}
@@ -110,7 +115,10 @@ type adminPanel struct {
 	Next     string
 	Server   comms.ServerInfo
 
-	BlockWarning string
+	BlockWarning, FirstLinkWarning string
+
+	Acting bool     // an action is running
+	Unsent []string // see chat.AdminResult
 
 	Member           *adminAccount
 	Members, Invited []adminAccount
@@ -173,6 +181,7 @@ type reportedMessage struct {
 func (s *session) adminPanel() adminPanel {
 	d := s.panel.admin
 	p := adminPanel{Notice: oneLine(d.done.Notice), Server: s.st.Server, Loaded: d.loaded != nil, BlockWarning: chat.BlockWarning}
+	p.FirstLinkWarning, p.Acting = chat.FirstLinkWarning, d.acting
 	p.Section, p.Query, _ = strings.Cut(d.view, " ")
 	if strings.HasPrefix(p.Query, "after:") {
 		_, p.Query, _ = strings.Cut(p.Query, " ")
@@ -187,7 +196,7 @@ func (s *session) adminPanel() adminPanel {
 	if r == nil {
 		return p
 	}
-	p.Empty, p.Next, p.Access = r.Notice, r.Next, r.Access
+	p.Empty, p.Next, p.Access, p.Unsent = r.Notice, r.Next, r.Access, r.Unsent
 	p.Members, p.Invited = s.adminAccounts(r.Members...), s.adminAccounts(r.Invited...)
 	if r.Member != nil {
 		p.Member = &s.adminAccounts(*r.Member)[0]

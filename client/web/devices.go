@@ -21,6 +21,9 @@ type accountPanel struct {
 	Passkeys []device
 	WebPush  bool // the cluster sends notifications to browsers
 
+	SendsEmail bool
+	Email      comms.Email
+
 	SSO       string // see Handler.ssoURL
 	Identity  string // see comms.DeviceList.Identity
 	SSOAdvice string // for revoking a device; empty without an identity
@@ -50,6 +53,7 @@ func (s *session) accountPanel() accountPanel {
 	for _, r := range s.panel.recoveries {
 		p.Recoveries = append(p.Recoveries, chat.DescribeRecovery(r, s.chat.Location(), s.clockLayout()))
 	}
+	p.SendsEmail, p.Email = s.st.Server.SendsEmail, s.panel.address
 	p.WebPush = s.device.state.PushKey != ""
 	for _, d := range s.panel.devices {
 		one := device{Name: oneLine(d.Name), Current: d.Asks, Notified: p.WebPush && d.PushHost != "", Failure: oneLine(d.PushFailure)}
@@ -81,6 +85,7 @@ func (s *session) loadDevices(first func(context.Context) error) {
 		devices := slices.DeleteFunc(list.Devices, func(d comms.Device) bool { return d.Room != "" }) // webhooks
 		return func() {
 			s.panel.devices, s.panel.recoveries, s.panel.identity = devices, list.Recoveries, list.Identity
+			s.panel.address = list.Email
 			s.loadDevice(session)
 		}, err
 	})

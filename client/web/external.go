@@ -16,7 +16,7 @@ import (
 var externalPanels = []string{
 	"rooms", "search", "find", "mentions", "threads", "later", "room", "people", "user", "message", "share", "remind", "date",
 	"pins", "picture", "account", "edit-profile", "link", "install", "settings", "section", "dnd", "help", "emoji", "poll",
-	"schedule",
+	"schedule", "email",
 }
 
 // offersPanel reports whether the user can open a dialog. Full members can open all. The name "" closes the dialog.

@@ -42,6 +42,9 @@ func (h *Handler) allowsOrigin(r *http.Request) bool {
 	if (r.Method == http.MethodGet || r.Method == http.MethodHead) && r.Header.Get("Upgrade") == "" {
 		return true
 	}
+	if _, route := h.routes.Handler(r); route == unsubscribeRoute {
+		return true
+	}
 	origin, scheme := r.Header.Get("Origin"), "http://"
 	if h.opts.Secure {
 		scheme = "https://"

@@ -38,6 +38,8 @@ type panel struct {
 	codeRoom   string           // the room to which code invites an external user
 	admin      *adminDialog     // nil in other dialogs
 	bots       *botsDialog      // nil in other dialogs
+	email      *emailDialog     // nil in other dialogs
+	address    comms.Email      // of the user's account
 	recoveries []comms.Recovery // of the user's account, by operators
 	identity   string           // see comms.DeviceList.Identity
 	err        string           // why a request failed
@@ -99,6 +101,9 @@ func (s *session) setPanel(p panelState) {
 	case "bots":
 		s.panel.bots = &botsDialog{}
 		s.manageBots("")
+	case "email":
+		s.panel.email = &emailDialog{}
+		s.manageEmail("")
 	case "account":
 		s.loadDevices(nil)
 	case "link", "invitation", "invite-external":
@@ -194,6 +199,8 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-section", s.sectionPanel())
 	case "bots":
 		html = s.html("panel-bots", s.botsPanel())
+	case "email":
+		html = s.html("panel-email", s.panel.email)
 	case "help":
 		html = s.html("panel-help", s.helpPanel(s.panel.Text))
 	}

@@ -47,9 +47,10 @@ func configCommand() *cli.Command {
 		Subcommands: []*cli.Command{{
 			Name: "set", Usage: "store a setting, which overrides the flags of all nodes",
 			UsageText: "px config set [OPTIONS] NAME VALUE...\nexample: px config set retention 90d\n" +
-				"example: px config set push-host ntfy.lan 10.0.0.0/8",
-			Description: "The value applies without a restart. A list replaces the previous list. " + configChangeHelp,
-			Flags:       flags(), Action: setSetting,
+				"example: px config set push-host ntfy.lan 10.0.0.0/8\nexample: px config set smtp-password < password.txt",
+			Description: "The value applies without a restart. A list replaces the previous list. " +
+				"smtp-password is read from standard input instead, and stored encrypted. " + configChangeHelp,
+			Flags: flags(), Action: setSetting,
 		}, {
 			Name: "reset", Usage: "remove a stored setting, so that flags or the default apply",
 			UsageText:   "px config reset [OPTIONS] NAME\nexample: px config reset rate-limit",
@@ -60,6 +61,11 @@ func configCommand() *cli.Command {
 			UsageText:   "px config resume [OPTIONS]\nexample: px config resume",
 			Description: "Run this command after a real restore, but not in a restore drill. " + configChangeHelp,
 			Flags:       flags(), Action: withoutArgs(resumeSettings),
+		}, {
+			Name: "test-email", Usage: "send a test email, and print the mail server's answer",
+			UsageText:   "px config test-email [OPTIONS] ADDRESS\nexample: px config test-email ada@example.org",
+			Description: "A shard sends the email with the stored settings. See px help notifications. " + requiresSecret,
+			Flags:       append([]cli.Flag{routerFlag()}, secretFlags()...), Action: testEmail,
 		}},
 	}
 }
@@ -105,7 +111,7 @@ func listSettings(c *cli.Context) error {
 		groups := cluster.Groups(s)
 		for _, g := range groups {
 			nodes := append([]string{}, settings.Names(g.Nodes)...) // JSON would have null for nil.
-			line := settingLine{s.Name, g.Value, g.Source, nodes, flags, explainSource(cluster, s, g)}
+			line := settingLine{s.Name, s.Show(g.Value), g.Source, nodes, flags, explainSource(cluster, s, g)}
 			if len(groups) > 1 {
 				line.explanation += "; applies on " + strings.Join(nodes, ", ")
 			}
@@ -157,21 +163,36 @@ func settingArg(c *cli.Context) (settings.Setting, error) {
 	return settings.Setting{}, cmdline.Usagef("%q is not a cluster setting; use one of: %s", name, strings.Join(names, ", "))
 }
 
-func setSetting(c *cli.Context) error {
+// settingValue returns the setting that px config set names, and the normal form of its new value.
+func settingValue(c *cli.Context) (s settings.Setting, value string, err error) {
 	text := strings.Join(c.Args().Tail(), ",")
-	if strings.Trim(text, ", ") == "" {
-		return cmdline.Usagef("px config set requires a name and a value; px config set --help shows an example")
+	s, err = settingArg(c)
+	switch {
+	case s.Kind == settings.Secret && text == "":
+		value, err = readSealed(c, s.Name)
+		return s, value, err
+	case s.Kind == settings.Secret && text != settings.Off:
+		return s, "", cmdline.Usagef("other users of this host can see arguments; omit the value, and pass %s on standard input", s.Name)
+	case strings.Trim(text, ", ") == "":
+		return s, "", cmdline.Usagef("px config set requires a name and a value; px config set --help shows an example")
+	case err != nil:
+		return s, "", err
+	case s.Parse == nil:
+		return s, "", cmdline.Usagef("%s cannot be stored; start the nodes with --%[1]s instead", s.Name)
 	}
-	s, err := settingArg(c)
+	value, err = s.Parse(text)
+	if err != nil && s.Name == settings.SMTPURL { // The text may contain a password.
+		err = cmdline.Usagef("%s: %v", s.Name, err)
+	} else if err != nil {
+		err = cmdline.Usagef("%s %q: %v", s.Name, text, err)
+	}
+	return s, value, err
+}
+
+func setSetting(c *cli.Context) error {
+	s, value, err := settingValue(c)
 	if err != nil {
 		return err
-	}
-	if s.Parse == nil {
-		return cmdline.Usagef("%s cannot be stored; start the nodes with --%[1]s instead", s.Name)
-	}
-	value, err := s.Parse(text)
-	if err != nil {
-		return cmdline.Usagef("%s %q: %v", s.Name, text, err)
 	}
 	cluster, err := readSettings(c)
 	if err != nil {
@@ -185,10 +206,13 @@ func setSetting(c *cli.Context) error {
 	if s.Name == settings.WebPush && value == settings.On && cluster.WebPushURL(settings.Node{}) == "" {
 		return fmt.Errorf("%s requires a node with --web-url and https, because browsers allow notifications only there", s.Name)
 	}
+	if s.Name == settings.SMTPURL && value != settings.Off && cluster.WebPushURL(settings.Node{}) == "" {
+		return fmt.Errorf("%s requires a node with --web-url and https, for the links in emails", s.Name)
+	}
 	if cluster, err = changeSettings(c, cluster, accounts.SettingSet+" "+s.Name+" "+value); err != nil {
 		return err
 	}
-	printNote("%s is %s on all nodes", s.Name, value)
+	printNote("%s is %s on all nodes", s.Name, s.Show(value))
 	for _, n := range cluster.Holders(s) {
 		printNote("this overrides --%s %s on %s", s.Name, n.Flags[s.Name], n.Name)
 	}
@@ -235,7 +259,7 @@ func resumeSettings(c *cli.Context) error {
 
 func printSetting(cluster settings.Cluster, s settings.Setting) {
 	for _, g := range cluster.Groups(s) {
-		printNote("%s is %s (%s)", s.Name, g.Value, explainSource(cluster, s, g))
+		printNote("%s is %s (%s)", s.Name, s.Show(g.Value), explainSource(cluster, s, g))
 	}
 }
 

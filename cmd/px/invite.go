@@ -23,20 +23,27 @@ func inviteCommand() *cli.Command {
 	return &cli.Command{
 		Name: "invite", Usage: "create, list and revoke invitation codes",
 		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10\n" +
-			"example: px invite --user ada --external --room board",
+			"example: px invite --user ada --external --room board\nexample: px invite --email grace@example.org",
 		Description: "Without a subcommand, px invite creates an invitation and prints its code, and its link if the server has a web gateway. " +
 			"New users need an invitation to register on a private server, or while the registration " +
 			"policy is \"invited\". The code is valid for a week. Requires either the cluster secret, or --user with the name of your account. Unless you are an operator, " +
 			"your account must be at least a week old.\n\n" +
 			"With --external, the new users see only the private room in --room, including its history. With --user, " +
 			"you must be an operator and an owner of that room. See px help accounts.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
-		Flags: append(moderatorFlags(), usesFlag(), objectJSONFlag(),
+		Flags: append(slices.Concat(moderatorFlags(), cmdline.ConfirmFlags()), usesFlag(), objectJSONFlag(),
+			&cli.StringFlag{Name: "email", Usage: "send the invitation to `ADDRESS`, after a prompt; only for operators"},
 			&cli.BoolFlag{Name: "external", Usage: "register external accounts, and add them to --room", DisableDefaultText: true},
 			&cli.StringFlag{Name: "room", Usage: "the private `ROOM` for --external; without --user, its full name"},
 		),
 		Action: func(c *cli.Context) error {
 			if c.Args().Present() {
 				return cmdline.UnknownCommand(c.App, "invite", c.Args().First())
+			}
+			if c.IsSet("email") {
+				return emailInvitation(c)
+			}
+			if err := cmdline.RejectDryRun(c, "--email"); err != nil {
+				return err
 			}
 			return createInvitation(c)
 		},

@@ -75,7 +75,9 @@ func (k *check) read(ctx context.Context) {
 	facts := k.account.facts
 	k.silence = dnd.Parse(facts[comms.FactPause], facts[comms.FactQuiet], facts[comms.FactTimeZone])
 	r.progress = r.progress.with(parseProgress(facts[roomlog.FactNotified+r.outlet]))
-	k.fail(k.readReminders(reading))
+	if !r.skipsReminders {
+		k.fail(k.readReminders(reading))
+	}
 	for _, e := range k.changedRooms(r, k.account.rooms) {
 		if err := k.examine(ctx, e); err != nil {
 			k.fail(err)
@@ -259,6 +261,9 @@ func (k *check) send(ctx context.Context) {
 		k.againAt = now.Add(maxRetryDelay)
 		return
 	}
+	if k.againAt = k.recipient.progress.pausedUntil(outlets[at].Interval, now); !k.againAt.IsZero() {
+		return
+	}
 	var notices []Notice
 	for _, r := range k.reminders {
 		notices = append(notices, r.Notice)
@@ -273,6 +278,9 @@ func (k *check) send(ctx context.Context) {
 	k.result = new(outlets[at].Send(ctx, notices))
 	if k.result.Retry {
 		return
+	}
+	if outlets[at].Interval > 0 {
+		k.advance(keySent, 0)
 	}
 	for _, r := range k.reminders {
 		k.advance(r.key, r.cursor)

@@ -86,8 +86,10 @@ type Checker struct {
 
 // recipient is the schedule and the memory of one Outlet. Losing it costs only time.
 type recipient struct {
-	user, outlet string
-	partition    int
+	user, outlet   string
+	partition      int
+	turns          chan struct{} // see Outlet.Turns
+	skipsReminders bool
 
 	// The Checker's mu guards these fields.
 	delay            time.Duration
@@ -186,8 +188,8 @@ func (c *Checker) Run(ctx context.Context) {
 		for name := range c.announcer.round(ctx, &tasks, table, c.opts.Monitor.Boot(), c.announceInterval()) {
 			c.RoomChanged(name)
 		}
-		if due := c.takeDue(time.Now()); len(due) > 0 {
-			tasks.Go(func() { c.checkAll(ctx, due) })
+		for turns, due := range c.takeDue(time.Now()) {
+			tasks.Go(func() { c.checkAll(ctx, turns, due) })
 		}
 	}
 }
@@ -233,6 +235,7 @@ func (c *Checker) refresh(haveAccountsChanged, haveShardsChanged bool) {
 			isNew := r == nil
 			if isNew {
 				r = &recipient{user: user, outlet: outlet.ID, partition: partitionOf(user), rooms: map[*watchedRoom]position{}}
+				r.turns, r.skipsReminders = outlet.Turns, outlet.SkipsReminders
 			}
 			if isNew || haveShardsChanged || reopened[r.partition] || r.delay != outlet.Delay {
 				r.isAccountCurrent = false
@@ -274,14 +277,15 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// takeDue returns the recipients whose checks are to start.
-func (c *Checker) takeDue(now time.Time) (due []*recipient) {
+// takeDue returns the recipients whose checks are to start, by their Outlet.Turns.
+func (c *Checker) takeDue(now time.Time) map[chan struct{}][]*recipient {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.nextDue.IsZero() || now.Before(c.nextDue) {
 		return nil
 	}
 	c.nextDue = time.Time{}
+	due := map[chan struct{}][]*recipient{}
 	for _, own := range c.recipients {
 		for _, r := range own {
 			if r.dueAt.IsZero() || now.Before(r.dueAt) || r.isChecking {
@@ -289,21 +293,26 @@ func (c *Checker) takeDue(now time.Time) (due []*recipient) {
 				continue
 			}
 			r.dueAt, r.isChecking = time.Time{}, true
-			due = append(due, r)
+			due[r.turns] = append(due[r.turns], r)
 		}
 	}
 	return due
 }
 
 // checkAll runs checks, and returns after they have ended.
-func (c *Checker) checkAll(ctx context.Context, due []*recipient) {
+func (c *Checker) checkAll(ctx context.Context, turns chan struct{}, due []*recipient) {
+	if turns == nil {
+		turns = make(chan struct{}, len(due))
+	}
 	var checks sync.WaitGroup
 	defer checks.Wait()
 	for _, r := range due {
-		select {
-		case c.reading <- struct{}{}:
-		case <-ctx.Done():
-			return
+		for _, semaphore := range []chan struct{}{turns, c.reading} {
+			select {
+			case semaphore <- struct{}{}:
+			case <-ctx.Done():
+				return
+			}
 		}
 		checks.Go(func() {
 			k := check{Checker: c, recipient: r}
@@ -311,6 +320,7 @@ func (c *Checker) checkAll(ctx context.Context, due []*recipient) {
 			<-c.reading
 			k.send(ctx)
 			k.save(ctx)
+			<-turns // A crash repeats only the notifications that hold a turn.
 			k.finish(ctx)
 		})
 	}

@@ -20,13 +20,19 @@ import (
 	"time"
 )
 
-// Outlet is one way to reach a user, such as a browser or an ntfy topic. Each has its own progress, so one that fails
+// Outlet is one way to reach a user, such as a browser, an ntfy topic or email. Each has its own progress, so one that fails
 // neither delays the others nor makes them repeat a notification.
 type Outlet struct {
 	ID    string        // stable, and unique among the user's outlets; it ends the key of the stored progress
 	Delay time.Duration // how long the oldest message must have been unread
 	// Send makes one attempt to send one notification for all the notices, which are sorted by time.
 	Send func(context.Context, []Notice) Result
+
+	Interval       time.Duration // the shortest time between two notifications; may be 0
+	SkipsReminders bool
+	// Turns is a semaphore for an Outlet that sends only a few notifications at a time, or nil. A check waits for its turn
+	// before it reads, because the user may lose access to a room during the wait.
+	Turns chan struct{}
 }
 
 // Notice is a message of which a user is notified.

@@ -16,6 +16,9 @@ const maxProgress = 8 << 10
 // progress tells what an Outlet has handled, by room or by the key of a reminder. It is stored as "KEY:SEQ:TIME KEY:SEQ:TIME".
 type progress map[string]cursor
 
+// keySent is the key of the cursor whose time is that of the last notification, if the Outlet has an Interval.
+const keySent = "!sent"
+
 // cursor is the last handled record of a room.
 type cursor struct {
 	seq uint64
@@ -66,4 +69,14 @@ func (p progress) with(stored progress) progress {
 func (p progress) dropExpired(now time.Time) {
 	since := now.Add(-maxAge - time.Hour).UnixMilli()
 	maps.DeleteFunc(p, func(_ string, c cursor) bool { return c.at < since })
+}
+
+// pausedUntil returns when an interval will have passed since the last notification, or zero if it has. It ignores a time
+// from a shard whose clock was far ahead.
+func (p progress) pausedUntil(interval time.Duration, now time.Time) time.Time {
+	until := time.UnixMilli(p[keySent].at).Add(interval)
+	if !until.After(now) || until.After(now.Add(2*interval)) {
+		return time.Time{}
+	}
+	return until
 }

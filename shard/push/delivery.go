@@ -49,6 +49,11 @@ func (n *Notifier) withSenderNames(notices []notify.Notice, hasDisplayNames bool
 	return notices
 }
 
+// Line describes a notice in one line, as a notification does. Email uses it too.
+func (n *Notifier) Line(notice notify.Notice, withText bool) string {
+	return Notification(n.withSenderNames([]notify.Notice{notice}, true), withText)
+}
+
 // webMessage returns the notification for browsers. It always has the messages' text, which only the device can decrypt.
 func (n *Notifier) webMessage(notices []notify.Notice) WebMessage {
 	notices = n.withSenderNames(notices, true)

@@ -262,6 +262,8 @@ func CommandGroups() []CommandGroup {
 				Keywords: "snooze mute silence"},
 			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsUser,
 				Runs: Anywhere, External: true},
+			{Name: "email", Args: "[ADDRESS, verify CODE, off]", Does: "get missed messages by email", Needs: NeedsUser,
+				Runs: Anywhere, External: true, Keywords: "mail unsubscribe"},
 			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings",
 				Runs: Anywhere, External: true},
 			{Name: "whoami", Does: "show your name and router", Runs: Anywhere, External: true},

@@ -53,6 +53,7 @@ type settingsInputs struct {
 type appliedSettings struct {
 	settings.Values
 	webPushURL string       // empty unless Web Push is on
+	emailURL   string       // for the links in emails; empty unless email is on
 	rooms      []comms.Room // from another shard's rooms file
 	isStale    bool         // the accounts are unreadable, so the stored values may have changed
 }
@@ -169,7 +170,11 @@ func (m *node) applySettings() {
 	if now.IsOn(settings.WebPush) {
 		now.webPushURL = s.cluster.WebPushURL(s.self)
 	}
-	if maps.Equal(now.Values, before.Values) && now.webPushURL == before.webPushURL && now.isStale == before.isStale &&
+	if now.Text(settings.SMTPURL) != "" {
+		now.emailURL = s.cluster.WebPushURL(s.self) // One-click unsubscribing requires https too.
+	}
+	hasSameURLs := now.webPushURL == before.webPushURL && now.emailURL == before.emailURL
+	if maps.Equal(now.Values, before.Values) && hasSameURLs && now.isStale == before.isStale &&
 		len(now.rooms) == len(before.rooms) { // The rooms are set only once.
 		return
 	}
@@ -183,7 +188,7 @@ func (m *node) applySettings() {
 			isExpected = source == settings.FromDefault || value == s.self.Flags[setting.Name]
 		}
 		if setting.Role&s.self.Role != 0 && !isExpected {
-			m.logger.Info("applying a cluster setting", "name", setting.Name, "value", value, "source", source)
+			m.logger.Info("applying a cluster setting", "name", setting.Name, "value", setting.Show(value), "source", source)
 		}
 	}
 }

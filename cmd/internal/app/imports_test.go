@@ -57,6 +57,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"golang.org/x/crypto/ssh":                "cmd",
 		"github.com/go-webauthn":                 "client/web",
 		"github.com/golang-jwt":                  "shard/push",
+		"github.com/wneessen/go-mail":            "shard/mail",
 		"github.com/prometheus/client_golang":    "comms/server/metrics",
 		"github.com/prometheus/procfs":           "cmd/internal/load/stress",
 		"github.com/DeRuina/timberjack":          "cmd/internal/service",

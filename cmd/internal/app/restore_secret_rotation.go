@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"positivity-exchange/cmd/internal/settings"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
@@ -50,6 +51,10 @@ func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secre
 			err = errors.Join(err, add("encrypted the SSH host key with the new secret",
 				comms.ChangeName{User: comms.OperatorUser, Do: comms.SetHostKey, Value: sealed, Code: comms.HashHostKey(keys.Host)}))
 		}
+	}
+	for _, value := range settings.Reseal(names.StoredSettings().ByName(), former, secret.Present) {
+		change := comms.ChangeName{User: comms.OperatorUser, Do: comms.ChangeSettings, Value: value}
+		err = errors.Join(err, add("encrypted a setting with the new secret", change))
 	}
 	for _, entry := range names.All() {
 		if entry.Operator {

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/router"
 	"positivity-exchange/shard"
+	"positivity-exchange/shard/mail"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
@@ -66,6 +67,7 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 		ChangeAccount: m.changeAccount, InviteMember: m.inviteMember, SendPush: m.requestPush, RequestStep: m.requestStep,
 		Nodes: m.peers, Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom,
 		Health: m.health, Logger: m.logger, DescribeSettings: m.describeSettings,
+		Unseal:    func(value string) (string, error) { return settings.Unseal(value, *m.appliedSecret.Load()) },
 		Index:     searchindex.Options{Dir: cmp.Or(cfg.Data, os.TempDir()), DiskSpace: sqlitelog.DiskSpace},
 		Ownership: ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},
 		OnDrained: sync.OnceFunc(func() { close(s.drained) }),
@@ -84,6 +86,12 @@ func (s *Shard) apply(v appliedSettings) {
 	if v.webPushURL != "" {
 		services, _ := push.ParseHosts(v.List(settings.WebPushHost))
 		next.WebPush = s.browsers.With(v.webPushURL, services)
+	}
+	if server, err := mail.ParseServer(v.Text(settings.SMTPURL)); err == nil {
+		next.Email = mail.Config{
+			Server: server, Password: v.Text(settings.SMTPPassword), From: v.Text(settings.EmailFrom),
+			WebURL: v.emailURL, Delay: v.Duration(settings.EmailDelay),
+		}
 	}
 	s.server.SetSettings(next)
 }

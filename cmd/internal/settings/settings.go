@@ -16,6 +16,8 @@ package settings
 import (
 	"slices"
 	"strconv"
+
+	"positivity-exchange/comms/server/accounts"
 )
 
 // Names of the settings, which are also those of their flags.
@@ -31,6 +33,10 @@ const (
 	PushDelay        = "push-delay"
 	WebPush          = "web-push"
 	WebPushHost      = "web-push-host"
+	SMTPURL          = accounts.SettingSMTP
+	SMTPPassword     = "smtp-password"
+	EmailFrom        = "email-from"
+	EmailDelay       = "email-delay"
 	WebURL           = "web-url"
 	Rooms            = "rooms"
 	PushTokenFile    = "push-token-file"
@@ -75,6 +81,8 @@ const (
 	// Address settings are followed like Ordinary ones, but may differ. They cannot be stored, because a restored or
 	// renamed server has another address.
 	Address
+	// Secret settings are stored encrypted, and never printed. They have no flag. See secrets.go.
+	Secret
 )
 
 // Setting declares a cluster setting.
@@ -103,6 +111,10 @@ func All() []Setting {
 		{PushDelay, Shard, Ordinary, formatDuration(DefaultPushDelay), parseDelay},
 		{WebPush, Shard, Outbound, Off, parseSwitch},
 		{WebPushHost, Shard, Outbound, Off, parseHosts},
+		{SMTPURL, Shard, Outbound, Off, parseSMTPURL},
+		{SMTPPassword, Shard, Secret, Off, parseSealed},
+		{EmailFrom, Shard, Ordinary, Off, parseEmailAddress},
+		{EmailDelay, Shard, Ordinary, "15m", parseEmailDelay},
 		{WebURL, Shard | Router, Address, Off, nil},
 		{Rooms, Shard, File, BuiltInRooms, nil},
 		{PushTokenFile, Shard, File, FileMissing, nil},

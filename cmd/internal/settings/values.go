@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/allowlist"
 	"positivity-exchange/comms/server/limits"
+	"positivity-exchange/shard/mail"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
@@ -93,6 +94,29 @@ func parseDelay(text string) (string, error) {
 		return "", errors.New("use a time such as 30s or 5m")
 	}
 	return formatDuration(cmp.Or(delay, DefaultPushDelay)), nil
+}
+
+// parseEmailDelay limits the delay, because messages of two days ago no longer notify.
+func parseEmailDelay(text string) (string, error) {
+	delay, ok := parseDuration(text)
+	if !ok || delay < time.Second || delay > day {
+		return "", errors.New("use a time from 1s to 1d, such as 15m")
+	}
+	return formatDuration(delay), nil
+}
+
+func parseSMTPURL(text string) (string, error) {
+	if _, err := mail.ParseServer(text); err != nil && text != Off {
+		return "", err
+	}
+	return text, nil
+}
+
+func parseEmailAddress(text string) (string, error) {
+	if comms.CheckEmailAddress(text) != nil && text != Off {
+		return "", errors.New("use an address without a name, such as chat@example.org")
+	}
+	return text, nil
 }
 
 const day = 24 * time.Hour

@@ -150,6 +150,7 @@ type readingPage struct {
 type plainAccounts struct{ web.Accounts }
 
 func (plainAccounts) UsersOfKey(context.Context, string) ([]string, error) { return nil, nil }
+func (plainAccounts) Unsubscribe(context.Context, string, string) error    { return nil }
 func (plainAccounts) OffersWebPush(context.Context) (bool, error)          { return false, nil }
 func (plainAccounts) Account(context.Context, string) (comms.KeyList, error) {
 	return comms.KeyList{}, nil

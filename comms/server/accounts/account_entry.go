@@ -50,6 +50,7 @@ type Entry struct {
 	SignOnExempt bool      // the account works without single sign-on where that is required
 
 	encodedProfile string    // the display name and picture; see Entry.Profile
+	encodedEmail   string    // the email address; see Entry.mailbox
 	passkeys       []passkey // shared between copies of the entry, so clone it before a change
 
 	spentInvitations []string // hashes of the invitations that the account has accepted, or that earlier accounts of this name have used
@@ -201,6 +202,9 @@ func (e *Entry) encode() string {
 	for _, fingerprint := range e.unlinked {
 		tokens = append(tokens, tokenUnlinked+fingerprint)
 	}
+	if e.encodedEmail != "" {
+		tokens = append(tokens, tokenEmail+e.encodedEmail)
+	}
 	if e.SignOnExempt {
 		tokens = append(tokens, tokenExempt)
 	}
@@ -300,6 +304,8 @@ func parseEntry(name, value string) (e Entry) {
 			e.parsePasskeyToken(rest)
 		case kind == tokenIdentity:
 			e.Claimed, e.Identity = true, parseIdentity(rest)
+		case strings.HasPrefix(token, tokenEmail):
+			e.Claimed, e.encodedEmail = true, token[len(tokenEmail):]
 		case kind == tokenUnlinked:
 			e.Claimed, e.unlinked = true, append(e.unlinked, rest)
 		case token == tokenExempt:

@@ -109,6 +109,17 @@ func actionTable() map[string]action {
 		comms.CreatePushKey:    {callers: gateway, setting: (*Directory).changePushKey},
 		comms.ResetPushKey:     {callers: nobody, audit: describePushReset, setting: (*Directory).changePushKey},
 
+		// Email. Package shard/mail limits the actions that send one.
+		comms.SetEmail:        {callers: owner | external, account: onEntry((*Entry).setEmail)},
+		comms.VerifyEmail:     {callers: owner | external, account: onEntry((*Entry).verifyEmail)},
+		comms.ConfigureEmail:  {callers: owner | external, quota: pushes, account: onEntry((*Entry).configureEmail)},
+		comms.Unsubscribe:     {callers: gateway, account: onEntry((*Entry).unsubscribe)},
+		comms.EmailFirstCode:  {callers: operator, audit: describeEmail, account: (*Directory).emailFirstCode},
+		comms.EmailInvitation: {callers: owner, audit: describeEmail, setting: (*Directory).emailInvitation},
+		comms.TestEmail:       {callers: nobody, setting: (*Directory).testEmail},
+		comms.NoteEmailed:     {callers: nobody, account: onEntry((*Entry).noteDelivery), ignoredIfDeleted: true},
+		comms.SuspendEmail:    {callers: nobody, account: onEntry((*Entry).noteDelivery), ignoredIfDeleted: true},
+
 		// Moderation
 		comms.KeepName:    {callers: operator, account: onEntry((*Entry).reserve)},
 		comms.UnkeepName:  {callers: operator, account: onEntry((*Entry).unreserve)},

@@ -30,6 +30,9 @@ const (
 	tokenSuspended = "config-suspended:"
 )
 
+// SealedPrefix begins an encrypted value, which the audit log omits.
+const SealedPrefix = "sealed:"
+
 // maxStoredSettings limits the size of all tokens, because every change of the server's settings stores them again.
 const maxStoredSettings = 8 << 10
 
@@ -41,6 +44,9 @@ type StoredSetting struct {
 	Changed     int64  `json:"changed"`         // when it was set or reset, in Unix milliseconds
 	IsSuspended bool   `json:"suspended,omitempty"`
 }
+
+// isOn reports whether a stored setting has a value that is in effect.
+func isOn(s StoredSetting) bool { return s.Value != "" && s.Value != "off" && !s.IsSuspended }
 
 // StoredSettings is the stored form of all cluster settings. Comparing two of them is a cheap way to detect a change.
 type StoredSettings string
@@ -122,6 +128,9 @@ func describeStoredSettings(c comms.ChangeName) string {
 	name, value, _ := strings.Cut(rest, " ")
 	switch verb {
 	case SettingSet:
+		if strings.HasPrefix(value, SealedPrefix) {
+			return "set the setting " + name
+		}
 		return fmt.Sprintf("set the setting %s to %.500s", name, value)
 	case SettingReset:
 		return "reset the setting " + name

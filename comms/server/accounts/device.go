@@ -86,7 +86,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 		// Recovery revokes all of the account's access and rights, because the holder of the recovery code may not be
 		// the original owner.
 		e.unlinked = e.formerIdentities()
-		e.passkeys, e.Identity = nil, nil
+		e.passkeys, e.Identity, e.encodedEmail = nil, nil, ""
 		e.Devices, e.Webhooks, e.Phone, e.Operator, e.DeletionRequested = nil, nil, comms.Phone{}, false, 0
 		fallthrough
 	case c.Do == comms.AddCode:

@@ -37,6 +37,7 @@ type contents struct {
 	byFoldedName map[string]Entry           // entries by canonical name, which lookalike names share; see Fold
 	webhooks     map[string]Webhook         // webhooks by the hash of their secret (comms.HookKey)
 	pushUsers    map[string]bool            // set of users with a push notification target
+	emailUsers   map[string]bool            // set of users with an address that gets notifications
 	operators    map[string]bool            // set of users with the operator role
 	invitations  map[string]invitation      // keyed by code hash; includes expired and revoked invitations
 	sshHostKey   string                     // the SSH gateways' shared host key, encrypted
@@ -71,7 +72,7 @@ func NewUnloaded() *Directory {
 	return &Directory{loading: true, contents: contents{
 		byFoldedName: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{},
 		operators: map[string]bool{}, invitations: map[string]invitation{}, pins: map[int]comms.PartitionPin{},
-		invitationsTo: map[string][]string{}, invitedNames: map[string][]string{},
+		invitationsTo: map[string][]string{}, invitedNames: map[string][]string{}, emailUsers: map[string]bool{},
 	}}
 }
 
@@ -174,6 +175,7 @@ func (d *Directory) applyFact(fact comms.Fact, storedAt int64) {
 		}
 		d.indexWebhooks(before.Webhooks, e.Webhooks)
 		d.indexPushTarget(&e)
+		d.indexEmail(&e)
 		if e.Owner != "" || e.WebhookOnly {
 			d.hasBots.Store(true)
 		}

@@ -62,7 +62,7 @@ func checkExternalRequest(user string, command comms.Command) error {
 		isForNotes := slices.Equal(c.Users, []string{user})
 		return allowIf(len(c.Users) > 0 && (!c.Group || isForNotes))
 	case comms.ListDevices:
-		return allowIf(!c.Bots && !c.Remaining && !c.Access && !c.Webhooks)
+		return allowIf(!c.Bots && !c.Remaining && !c.Access && !c.Webhooks && !c.Unsent)
 	case comms.ChangeName:
 		return allowIf(actionTable()[c.Do].allows(external))
 	case comms.CreateRoom:

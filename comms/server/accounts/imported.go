@@ -26,6 +26,7 @@ func (d *Directory) Holder(name string) (e Entry, taken bool) {
 // ImportedUser describes a user whose account is created while no node runs.
 type ImportedUser struct {
 	Name, DisplayName string
+	Email             string // ignored unless it is a valid address
 	Blocked           bool
 	IsGuest           bool // the user may be an outsider
 }
@@ -36,6 +37,9 @@ type ImportedUser struct {
 func Imported(u ImportedUser, isPrivateServer bool) comms.Fact {
 	e := Entry{Name: u.Name, Claimed: true, Blocked: u.Blocked, importedGuest: u.IsGuest}
 	e.setProfile(Profile{Name: u.DisplayName})
+	if comms.CheckEmailAddress(u.Email) == nil {
+		e.setMailbox(newMailbox(u.Email, fromImport))
+	}
 	server := New()
 	server.SetPrivateByDefault(isPrivateServer)
 	_ = server.decideKind(&Entry{}, &e, time.Time{}) // It rejects only invitations and claims.

@@ -221,7 +221,7 @@ func (e *Entry) usedInvitations() []string {
 
 // IsAboutInvitation reports whether a value of comms.ChangeName.Do concerns an invitation rather than an account.
 func IsAboutInvitation(do string) bool {
-	return do == comms.Invite || do == comms.InviteExternal || do == comms.RevokeInvitation
+	return do == comms.Invite || do == comms.InviteExternal || do == comms.EmailInvitation || do == comms.RevokeInvitation
 }
 
 // Inviter returns the author of the invitation that a change creates. A request without a key was made with the cluster

@@ -22,7 +22,7 @@ func (d *Directory) PushTarget(name string) comms.Phone {
 	return e.Phone
 }
 
-// HasPushTargets reports whether any user has push notifications enabled. It is called for every stored message.
+// HasPushTargets reports whether any user has push notifications enabled.
 func (d *Directory) HasPushTargets() bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -46,8 +46,8 @@ func (d *Directory) indexPushTarget(e *Entry) {
 
 // setPushTarget sets or removes the account's push notification target. The error is a *comms.Error.
 func (e *Entry) setPushTarget(c comms.ChangeName, _ time.Time) (err error) {
-	if e.isBlocked() || c.Key == "" || e.deviceIndex(c.Key) < 0 {
-		return e.rejectionError(c.User)
+	if err := e.checkOwnDevice(c); err != nil {
+		return err
 	}
 	e.Phone, err = comms.ParsePhone(c.Value)
 	return err

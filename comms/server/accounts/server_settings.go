@@ -71,7 +71,8 @@ type serverSettings struct {
 
 	rebalanceWindow time.Duration // see Directory.RebalanceWindow
 
-	stored StoredSettings // tokens of px config, each with a leading space
+	stored     StoredSettings // tokens of px config, each with a leading space
+	sendsEmail bool           // stored has a SettingSMTP that is in effect
 
 	fileLimit       int64 // 0 if it was never chosen
 	botsByOperators bool
@@ -136,6 +137,7 @@ func (s serverSettings) with(text string) serverSettings {
 			s.linked = parseLinkedExpiry(token[len(tokenLinkedExpiry):])
 		case strings.HasPrefix(token, tokenSetting), strings.HasPrefix(token, tokenSuspended):
 			s.stored += StoredSettings(" " + token)
+			s.sendsEmail = s.sendsEmail || isOn(StoredSettings(token).ByName()[SettingSMTP])
 		case isLimit:
 			s.fileLimit = limit
 		case isName:
@@ -224,6 +226,7 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 	if e.Claimed {
 		now := time.Now()
 		info.CallURL, info.CanUnregister = s.callURL, d.whyPermanent(&e, now) == ""
+		info.SendsEmail, info.EmailRejected = s.sendsEmail, s.sendsEmail && e.Email().Rejected
 		info.CannotInvite = d.checkInviting(now) != nil || (!e.Operator && e.age(now) < invitationLifetime)
 	}
 	info.External, info.Operator = e.External, e.Operator

@@ -23,6 +23,7 @@ func (d *Directory) Export(name string) (facts []comms.Fact) {
 	add("claimed", formatTime(e.Since))
 	add("display name", e.Profile().Name)
 	add("invited by", e.InvitedBy)
+	add("email address", e.Email().Address)
 	if e.Operator {
 		add("operator", "yes")
 	}

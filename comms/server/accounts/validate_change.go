@@ -62,6 +62,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	if e.Claimed && !before.Claimed && d.holdsRegistration.Load() {
 		return fact, errRegistrationHeld
 	}
+	e.noteFirstSignIn(c)
 	if before.holdsRole() && !e.holdsRole() && !e.Deleted {
 		e.term++ // The operator's read tokens and recovery codes must not return with the role.
 	}

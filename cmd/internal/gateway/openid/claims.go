@@ -197,6 +197,8 @@ func (c claims) identity(opts Options, asked scopes) (signon.Identity, error) {
 	if err := c.checkAny(opts.Allow); err != nil {
 		return signon.Identity{}, fmt.Errorf("--oidc-allow does not admit %s: %w", cmp.Or(id.Email, id.Subject), err)
 	}
+	verified, _ := c.values("email_verified")
+	id.IsEmailVerified = slices.Equal(verified, []string{"true"}) && id.Email == c.text("email")
 	for _, name := range []string{c.text("preferred_username"), id.Email, id.Name} {
 		local, _, _ := strings.Cut(name, "@")
 		id.Username = cmp.Or(id.Username, displayname.SuggestUsername(local))

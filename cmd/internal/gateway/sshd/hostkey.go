@@ -2,19 +2,15 @@ package sshd
 
 import (
 	"context"
-	"crypto/aes"
-	"crypto/cipher"
 	"crypto/ed25519"
-	"crypto/hkdf"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base64"
 	"errors"
 	"time"
 
 	"golang.org/x/crypto/ssh"
 
 	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/cmd/internal/sealed"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 )
@@ -92,37 +88,11 @@ func openHostKey(ctx context.Context, ask gateway.AskFunc, stored string, secret
 	return ssh.NewSignerFromKey(ed25519.NewKeyFromSeed(seed))
 }
 
-// hostKeyCipher derives the cipher for the host key from the cluster secret.
-func hostKeyCipher(secret []byte) cipher.AEAD {
-	key, err := hkdf.Key(sha256.New, secret, nil, "positivity-exchange ssh host key v1", 32)
-	if err != nil {
-		panic(err) // HKDF fails only if the requested length is too large for the hash.
-	}
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		panic(err) // NewCipher fails only for an invalid key length.
-	}
-	aead, err := cipher.NewGCMWithRandomNonce(block)
-	if err != nil {
-		panic(err) // GCM setup fails only for a cipher other than AES.
-	}
-	return aead
-}
-
-func seal(secret, seed []byte) string {
-	return base64.RawURLEncoding.EncodeToString(hostKeyCipher(secret).Seal(nil, nil, seed, nil))
-}
+func seal(secret, seed []byte) string { return sealed.HostKey.Seal(secret, seed) }
 
 // unseal decrypts the output of seal. It fails if secret is nil.
-func unseal(secret []byte, sealed string) (seed []byte, err error) {
-	if secret == nil {
-		return nil, errWrongSecret
-	}
-	b, err := base64.RawURLEncoding.DecodeString(sealed)
-	if err != nil {
-		return nil, err
-	}
-	seed, err = hostKeyCipher(secret).Open(nil, nil, b, nil)
+func unseal(secret []byte, stored string) (seed []byte, err error) {
+	seed, err = sealed.HostKey.Open(stored, secret)
 	if err == nil && len(seed) != ed25519.SeedSize {
 		err = errors.New("the stored SSH host key is invalid: it has the wrong length")
 	}

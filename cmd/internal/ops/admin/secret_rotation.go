@@ -109,6 +109,9 @@ func (r *Rotation) DropFormer(ctx context.Context) error {
 	if err := r.opts.SealHostKey(ctx, r.askRouter, r.client.secret); err != nil {
 		return fmt.Errorf("cannot encrypt the host key of px ssh with the new secret: %w", err)
 	}
+	if err := r.client.resealSettings(ctx, r.session); err != nil {
+		return fmt.Errorf("cannot encrypt the stored passwords with the new secret: %w", err)
+	}
 	if ctxtime.Sleep(ctx, ticketRenewalTime) != nil {
 		return service.ErrInterrupted
 	}

@@ -41,6 +41,20 @@ func (c *Client) Settings(ctx context.Context, s *client.Session) (cluster setti
 	return cluster, cmp.Or(err, errors.New("cannot read the settings, because no shard is running"))
 }
 
+// resealSettings encrypts the stored passwords with the current secret, before a rotation drops the former one.
+func (c *Client) resealSettings(ctx context.Context, s *client.Session) error {
+	ctx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
+	defer cancel()
+	cluster, err := c.Settings(ctx, s)
+	if errors.Is(err, errOldShards) { // They have no such settings.
+		return nil
+	}
+	for _, value := range settings.Reseal(cluster.Stored, membership.Secret{Present: c.secret.Former}, c.secret.Present) {
+		err = errors.Join(err, c.Change(ctx, s, comms.ChangeName{User: comms.OperatorUser, Do: comms.ChangeSettings, Value: value}))
+	}
+	return err
+}
+
 func decodeSettings(text string) (settings.Cluster, error) {
 	cluster, err := app.DecodeSettings(text)
 	if err == nil && cluster.IsStoredUnknown {

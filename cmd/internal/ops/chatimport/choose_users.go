@@ -150,6 +150,7 @@ func (c *choices) chooseUsers(isPrivate bool) error {
 		if u := c.users[from.ID]; created[accounts.Fold(u.name)] == u {
 			u.entry = accounts.Imported(accounts.ImportedUser{
 				Name: u.name, DisplayName: c.displayName(u, from, created), Blocked: u.blocked, IsGuest: u.guest,
+				Email: from.Email,
 			}, isPrivate)
 			u.blocked = u.blocked || (u.guest && !isPrivate)
 		}
