@@ -123,7 +123,7 @@ func samples() (commands []Command, events []Event) {
 			},
 		},
 		DrainProgress{"s1", 2, 3, true}, Yielded{3, YieldQueued}, Offered{3, true}, RoomReport{3, []Room{{Name: "go", Description: "d"}}, true, true, ""}, RoomReport{3, nil, true, false, "damaged"},
-		Done{"go", "t", 42}, RoomFacts{Room: "go", Facts: []Fact{{"role.bob", RoleOwner}}, Operators: []string{"ada"}, Tag: "t"}, FactTold{Room: "@ada", Key: FactRead, Value: "go:7"}, FactTold{Room: "@ada", Key: FactRead, Clients: 2}, FactTold{Room: "@ada", Key: FactRead, Clients: 2, Phone: true}, NamesTaken{"go", []string{"ada"}},
+		Done{Room: "go", Tag: "t", Head: 42}, RoomFacts{Room: "go", Facts: []Fact{{"role.bob", RoleOwner}}, Operators: []string{"ada"}, Tag: "t"}, FactTold{Room: "@ada", Key: FactRead, Value: "go:7"}, FactTold{Room: "@ada", Key: FactRead, Clients: 2}, FactTold{Room: "@ada", Key: FactRead, Clients: 2, Phone: true}, NamesTaken{"go", []string{"ada"}},
 		ArrivalList{[]Arrival{{"eve", 1700000000000, "192.0.2.7", true}}, "t"},
 		ActList{[]Act{{Seq: 4, Time: 1700000000000, By: OperatorUser, Device: "ada-laptop", Did: "banned eve in #go", Why: "spam"}}, "t"},
 		SpaceReport{Time: 1700000000000, Rooms: []RoomSpace{{"go", 2, 90, 1, 512}}, Tag: "t"},

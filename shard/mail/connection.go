@@ -90,9 +90,7 @@ func (a *passwordAuth) Start(server *smtp.ServerInfo) (string, []byte, error) {
 // send returns the server's answer. After an error, the caller must close the connection.
 func (c *connection) send(ctx context.Context, message *gomail.Msg) (answer string, err error) {
 	defer context.AfterFunc(ctx, func() { c.socket.Close() })()
-	if err := c.socket.SetDeadline(time.Time{}); err != nil { // The library's deadline may have passed while it was idle.
-		return "", err
-	}
+	_ = c.socket.SetDeadline(time.Time{}) // The library's deadline may have passed. It notices a closed socket itself.
 	err = c.client.SendWithSMTPClient(c.session, message)
 	c.usedAt = time.Now()
 	if message.IsDelivered() { // A later error only shows that the server has closed the connection.

@@ -95,6 +95,21 @@ func credentials(t *testing.T, d *Directory) map[string]credential {
 		"first code of an imported account": {
 			create: change{User: "ivy", Do: comms.FirstCode, Code: "code"}, works: addsDevice("ivy"), endedByOwner: code,
 		},
+		"first link by email, with the secret": {
+			create: change{User: "ivy", Do: comms.EmailFirstCode, Code: "code"}, works: addsDevice("ivy"), endedByOwner: code,
+		},
+		"first link by email, from an operator": { // The operator never learns the code.
+			create: change{User: "ivy", Do: comms.EmailFirstCode, Code: "code", By: "olga", Key: "olga"},
+			works:  addsDevice("ivy"), endedByOwner: code,
+		},
+		"email address": {
+			needs: []change{
+				{User: comms.OperatorUser, Do: comms.ChangeSettings, Value: "set smtp-url smtp://localhost"},
+				{User: "ada", Do: comms.SetEmail, Key: "ada", Code: "mailed", Value: "ada@example.org"},
+			},
+			create: change{User: "ada", Do: comms.VerifyEmail, Key: "ada", Code: "mailed"},
+			works:  func(d *Directory) bool { return d.GetsEmail("ada") }, endedByOwner: device,
+		},
 		"recovery code by the secret": {
 			create: change{User: "ada", Do: comms.RecoverCode, Code: "code"}, works: addsDevice("ada"), endedByOwner: code,
 		},
@@ -130,6 +145,10 @@ func credentials(t *testing.T, d *Directory) map[string]credential {
 		"invitation that needs the role": {
 			create: change{User: "olga", Do: comms.Invite, Key: "olga", Code: "code", Places: invitationQuota + 1},
 			works:  invites, endedByOwner: account + " signed-in-again demoted demoted-by-provider made-external-by-provider",
+		},
+		"invitation by email": {
+			create: change{User: "olga", Do: comms.EmailInvitation, Key: "olga", Code: "code", Value: "nina@example.org"},
+			works:  invites, endedByOwner: "blocked deleted expired signed-in-again made-external-by-provider",
 		},
 		"external invitation": {
 			create: inviteExternal("olga"),
@@ -208,7 +227,7 @@ func losses() map[string]loss {
 // establishedTeam returns a private server with the member ada, the operator olga and the imported account ivy.
 func establishedTeam(t *testing.T) *Directory {
 	d := New()
-	d.Apply(comms.Position{Seq: 1, Epoch: 1}, Imported(ImportedUser{Name: "ivy"}, false), true)
+	d.Apply(comms.Position{Seq: 1, Epoch: 1}, Imported(ImportedUser{Name: "ivy", Email: "ivy@example.org"}, false), true)
 	for _, user := range []string{"ada", "olga"} {
 		c := comms.ChangeName{User: user, Do: comms.ClaimName, Key: user, Device: user}
 		if code := applyAt(d, time.Now().AddDate(0, -1, 0), c); code != "" {
@@ -266,6 +285,7 @@ func TestEveryActionHasItsCredentialRows(t *testing.T) {
 		comms.ChangeSettings,
 		comms.MakeExternal, comms.MakeInternal, comms.AcceptInvitation, comms.OfferSignOn, comms.SetSignOnAge,
 		comms.SignOnInvited, // It only registers, with the same kind of device as comms.SignOn.
+		comms.SetEmail, comms.ConfigureEmail, comms.Unsubscribe, comms.NoteEmailed, comms.SuspendEmail, comms.TestEmail,
 		// These credentials belong to the cluster, and no user creates or owns them.
 		comms.CreatePushKey, comms.ResetPushKey, comms.SetHostKey, comms.ChangeSecret, comms.InviteOperator,
 	}

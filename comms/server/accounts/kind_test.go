@@ -34,7 +34,7 @@ func teamWithEve(t *testing.T, start string) *Directory {
 	}
 	switch {
 	case has("imported"):
-		d.applyFact(Imported(ImportedUser{Name: "eve", IsGuest: has("guest"), Blocked: has("blocked")}, !has("public")), 0)
+		d.applyFact(Imported(ImportedUser{Name: "eve", Email: "eve@example.org", IsGuest: has("guest"), Blocked: has("blocked")}, !has("public")), 0)
 	case has("unparsable"):
 		d.applyFact(comms.Fact{Key: "eve", Value: "eve panic-in-account"}, 0)
 	case has("member"), has("external"):
@@ -85,6 +85,9 @@ func kindCases() []kindCase {
 		{"imported", firstCode, "member"},
 		{"imported guest", firstCode, "external"},
 		{"imported guest public", firstCode, "rejected"},
+		{"imported", change(comms.EmailFirstCode, "", "new", ""), "member"},
+		{"imported guest", change(comms.EmailFirstCode, "", "new", ""), "external"},
+		{"imported guest public", change(comms.EmailFirstCode, "", "new", ""), "rejected"},
 		{"imported blocked", unblock, "member"},
 		{"imported guest blocked", unblock, "external"},
 		{"imported guest public", unblock, "member"}, // with a warning
@@ -126,6 +129,7 @@ func TestEveryWayIntoAnAccountDecidesItsKind(t *testing.T) {
 		comms.ClearProfile, comms.MovePicture,
 		comms.SetPhone, comms.SetSubscription, comms.NotePush, comms.DropSubscription, comms.KeepName,
 		comms.UnkeepName, comms.BlockName, comms.AppointName, comms.DismissName,
+		comms.SetEmail, comms.VerifyEmail, comms.ConfigureEmail, comms.Unsubscribe, comms.NoteEmailed, comms.SuspendEmail,
 	}
 	synctest.Test(t, func(t *testing.T) {
 		for _, c := range kindCases() {

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/shard/mail"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
@@ -33,6 +34,7 @@ type cluster struct {
 	hasAccounts bool        // users can register
 	push        push.Poster
 	pushDelay   time.Duration
+	email       mail.Config // its password is not encrypted
 	isPrivate   atomic.Bool // shards apply the rules of a private server; routers still let anyone register
 	failsSteps  atomic.Bool // the steps of scheduled messages fail temporarily
 	doubtsClock atomic.Bool // all shards find their clocks contradicted

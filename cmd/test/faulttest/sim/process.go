@@ -43,6 +43,8 @@ type process struct {
 	err      error               // why it exited; valid once ended is closed
 
 	health health.Registry // of a shard
+
+	changeAccount func(context.Context, comms.ChangeName) error // set only for a shard
 }
 
 // alive reports whether the process is still running.
@@ -169,7 +171,13 @@ func (p *process) readAccounts(ctx context.Context) error {
 // newShard returns the process's shard server.
 func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *shard.Server {
 	self := p.view.Self()
-	return shard.New(shard.Options{
+	p.changeAccount = func(ctx context.Context, c comms.ChangeName) error {
+		return peers.ChangeName(ctx, func() string {
+			owner, _ := p.view.Table().Owner(membership.Partition(accounts.Room))
+			return owner.Client
+		}, c)
+	}
+	opts := shard.Options{
 		Name: p.name, Boot: self.Boot, Cluster: "twin", Listener: ln, Log: p.log, Gossip: p.view, Monitor: p.monitor,
 		Peers: shard.NewPeers(peers, p.name, self.Boot), Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
 		Ownership: ownership.Options{Logger: logger},
@@ -184,7 +192,12 @@ func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logge
 				return owner.Client
 			}, step)
 		},
-	})
+	}
+	if p.cluster.email.From != "" {
+		opts.Settings.Email, opts.ChangeAccount = p.cluster.email, p.changeAccount
+		opts.Unseal = func(password string) (string, error) { return password, nil }
+	}
+	return shard.New(opts)
 }
 
 // newRouter returns the process's router.
