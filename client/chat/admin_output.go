@@ -19,7 +19,9 @@ func (c *commands) Admin(args string) {
 	web, zone := c.opts.Web, c.Location()
 	if args == "" {
 		for _, sub := range adminCommands() {
-			c.Tell(c.State().ListItem("/admin " + sub.name + " " + sub.args + ": " + sub.does))
+			if sub.name != "email" || c.State().Server.SendsEmail {
+				c.Tell(c.State().ListItem("/admin " + sub.name + " " + sub.args + ": " + sub.does))
+			}
 		}
 		return
 	}

@@ -29,7 +29,7 @@ func (p lineViews) Help(about string) {
 	found := 0
 	for _, group := range syntax.CommandGroups() {
 		for _, c := range group.Commands {
-			isOffered := p.meets(c.Needs) && p.st.Offers(c)
+			isOffered := p.meets(c.Needs) && p.st.Lists(c)
 			aliases := "/" + strings.Join(c.Also, " /")
 			if isOffered && chat.HasWords(about, "/"+c.Name, aliases, c.Args, c.Does, c.Keywords, group.Purpose) {
 				p.say("/%s: %s", strings.TrimSpace(c.Name+" "+c.Args), c.Does)

@@ -25,6 +25,10 @@ func (s State) MayOpen(room string) bool { return !s.Server.External || comms.Is
 // Offers reports whether the user's kind of account can use a command.
 func (s State) Offers(c syntax.Command) bool { return !s.Server.External || c.External }
 
+// Lists reports whether help and completion include a command. /email works without a mail server too, so that a user can
+// remove her address.
+func (s State) Lists(c syntax.Command) bool { return s.Offers(c) && (!c.Email || s.Server.SendsEmail) }
+
 // OffersCommand is Offers for the name of a command.
 func (s State) OffersCommand(name string) bool {
 	c, _ := syntax.Lookup(name)
@@ -33,7 +37,7 @@ func (s State) OffersCommand(name string) bool {
 
 // Commands returns the commands that the user can use, in help order.
 func (s State) Commands() []syntax.Command {
-	return slices.DeleteFunc(syntax.Commands(), func(c syntax.Command) bool { return !s.Offers(c) })
+	return slices.DeleteFunc(syntax.Commands(), func(c syntax.Command) bool { return !s.Lists(c) })
 }
 
 // IsWithoutRoom reports whether an external user has no active room, if only while the rooms are loading.

@@ -95,7 +95,7 @@ func buildHelpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 			add(group.Purpose, "+", "on a selected message", syntax.ReactsTo)
 		}
 		for _, c := range group.Commands {
-			if !st.Offers(c) {
+			if !st.Lists(c) {
 				continue
 			}
 			usage := "/" + c.Name + " " + c.Args

@@ -351,7 +351,7 @@ func (s *session) helpPanel(query string) (groups []syntax.CommandGroup) {
 	for _, group := range syntax.CommandGroups() {
 		group.Commands = slices.DeleteFunc(group.Commands, func(c syntax.Command) bool {
 			terminalOnly := []string{"bare", "copy", "retry", "discard", "quit", "connect", "upload", "save"}
-			return slices.Contains(terminalOnly, c.Name) || !s.st.Offers(c) || !chat.HasWords(query, "/"+c.Name, c.Does, c.Keywords)
+			return slices.Contains(terminalOnly, c.Name) || !s.st.Lists(c) || !chat.HasWords(query, "/"+c.Name, c.Does, c.Keywords)
 		})
 		if len(group.Commands) > 0 {
 			groups = append(groups, group)

@@ -25,6 +25,7 @@ type Command struct {
 	Text    Carries
 
 	External bool // external accounts can use the command; it is hidden from them otherwise
+	Email    bool // listed only if the server sends email
 
 	// split separates the room argument from the text. It is nil if the command takes no room.
 	split func(args string) (room, text string)
@@ -263,7 +264,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsUser,
 				Runs: Anywhere, External: true},
 			{Name: "email", Args: "[ADDRESS, verify CODE, off]", Does: "get missed messages by email", Needs: NeedsUser,
-				Runs: Anywhere, External: true, Keywords: "mail unsubscribe"},
+				Runs: Anywhere, External: true, Email: true, Keywords: "mail unsubscribe"},
 			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings",
 				Runs: Anywhere, External: true},
 			{Name: "whoami", Does: "show your name and router", Runs: Anywhere, External: true},
