@@ -147,6 +147,8 @@ func exampleChange(do, user string) comms.ChangeName {
 		c.Key, c.Code, c.Value = newKey, comms.HashDeviceCode(user, "pending"), id.String()
 	case comms.AddCode, comms.FirstCode, comms.RecoverCode, comms.Invite, comms.InviteOperator, comms.AcceptInvitation:
 		c.Code, c.Places = comms.HashDeviceCode(user, "new"), 1
+	case comms.SetEmail, comms.VerifyEmail, comms.EmailFirstCode, comms.EmailInvitation, comms.TestEmail, comms.NoteEmailed, comms.SuspendEmail:
+		c.Code, c.Value = comms.HashDeviceCode(user, "new"), "someone@example.org"
 	case comms.RevokeInvitation:
 		c.Value = "0123456789"
 	case comms.RemoveKey:
