@@ -370,12 +370,12 @@ func TestLongEmailAcrossARollback(t *testing.T) {
 	}
 }
 
-// TestLongEmailToEveryone logs the shard's CPU time on Linux. PX_EMAIL_USERS overrides the number of absent users.
+// TestLongEmailToEveryone logs the shard's CPU time on Linux. EMAIL_USERS overrides the number of absent users.
 func TestLongEmailToEveryone(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	count, users := 100, []string{"ada"}
-	_, _ = fmt.Sscan(os.Getenv("PX_EMAIL_USERS"), &count)
+	_, _ = fmt.Sscan(os.Getenv("EMAIL_USERS"), &count)
 	for i := range count {
 		users = append(users, fmt.Sprintf("user-%d", 2000+i))
 	}
