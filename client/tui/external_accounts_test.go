@@ -89,6 +89,7 @@ func TestRejectionBeforeTheDemotionIsSilent(t *testing.T) {
 func TestExternalUserIsOfferedOnlyUsableCommands(t *testing.T) {
 	a := inBoard(t)
 	a.becomeExternal()
+	a.st.Server.SendsEmail = true
 	help := buildHelpEntries(&a.st, a.keys)
 	for _, c := range syntax.Commands() {
 		name := "/" + c.Name

@@ -11,9 +11,25 @@ import (
 	"positivity-exchange/client/state"
 )
 
+func stateWithAllCommands() state.State {
+	st := chatState()
+	st.Server.SendsEmail = true
+	return st
+}
+
+func TestHelpOmitsEmailWithoutAMailServer(t *testing.T) {
+	a, s := newTestApp(t, 160, 45, chatState())
+	defer s.Fini()
+	a.typed("?")
+	a.draw()
+	if page := dump(s); strings.Contains(page, "/email") || !strings.Contains(page, "/push") {
+		t.Errorf("want /push and no /email:\n%s", page)
+	}
+}
+
 // TestTheHelpFitsOnAPage uses 160 columns and 45 rows. Every command must be described, if only by its equivalent key.
 func TestTheHelpFitsOnAPage(t *testing.T) {
-	a, s := newTestApp(t, 160, 45, chatState())
+	a, s := newTestApp(t, 160, 45, stateWithAllCommands())
 	defer s.Fini()
 	a.typed("?")
 	a.draw()
@@ -29,7 +45,7 @@ func TestTheHelpFitsOnAPage(t *testing.T) {
 
 func TestHelpPagingSkipsNoRow(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {44, 22}, {40, 10}} {
-		a, s := newTestApp(t, size[0], size[1], chatState())
+		a, s := newTestApp(t, size[0], size[1], stateWithAllCommands())
 		defer s.Fini()
 		a.typed("?")
 		read := ""
@@ -83,7 +99,7 @@ func TestTypingSearchesTheHelp(t *testing.T) {
 
 // TestTabAfterASlashListsTheCommands also checks that Enter inserts the selected one.
 func TestTabAfterASlashListsTheCommands(t *testing.T) {
-	a, s := newTestApp(t, 120, 10+len(syntax.Commands()), chatState())
+	a, s := newTestApp(t, 120, 10+len(syntax.Commands()), stateWithAllCommands())
 	defer s.Fini()
 	a.typed("/")
 	press(a, tcell.KeyTab)
@@ -124,7 +140,7 @@ func TestHelpIsForANewcomerFirst(t *testing.T) {
 }
 
 func TestHelpSearchPutsTheNamedCommandFirst(t *testing.T) {
-	a, s := newTestApp(t, 80, 24, chatState())
+	a, s := newTestApp(t, 80, 24, stateWithAllCommands())
 	defer s.Fini()
 	entries := buildHelpEntries(&a.st, a.keys)
 	for _, c := range syntax.Commands() {
