@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -124,5 +125,8 @@ func rejectsAddress(err error) bool {
 	if status := failure.EnhancedStatusCode(); status != "" { // RFC 3463
 		return slices.Contains([]string{"5.1.1", "5.1.2", "5.1.3", "5.1.6", "5.1.10", "5.2.1"}, status)
 	}
-	return slices.Contains([]int{550, 551, 553}, failure.ErrorCode())
+	return slices.Contains([]int{550, 551, 553}, failure.ErrorCode()) && !blamesSender.MatchString(publicCause(err))
 }
+
+// blamesSender matches an answer such as Exim's "relay not permitted", which has no enhanced status code.
+var blamesSender = regexp.MustCompile(`(?i)relay|authenticat|sender`)

@@ -63,6 +63,8 @@ func TestOnlyABadAddressCountsAsRejected(t *testing.T) {
 		answer     error
 		isRejected bool
 	}{
+		{mailtest.Rejection(550, -1, -1, -1, "relay not permitted"), false},
+		{mailtest.Rejection(550, -1, -1, -1, "Unrouteable address"), true},
 		{mailtest.Rejection(550, 5, 1, 1, "<ada@example.org>: no such user"), true},
 		{mailtest.Rejection(554, 5, 7, 1, "<ada@example.org>: relay access denied"), false},
 		{mailtest.Rejection(550, 5, 1, 8, "sender rejected"), false},

@@ -91,6 +91,7 @@ var manualExamples = map[string]manualExample{
 	"tutorial":     {exempt: "TestTutorialScenario runs it"},
 
 	"chatting":       {exempt: noCommands},
+	"reminders":      {exempt: noCommands},
 	"limits":         {exempt: noCommands},
 	"metrics":        {exempt: noCommands},
 	"protocol":       {exempt: noCommands},
