@@ -109,6 +109,9 @@ func (r *Router) runUsageScan(ctx context.Context, scan *usageScan) {
 
 // listRooms handles comms.ListRooms. If storage is unreadable, the rooms lack their usage.
 func (c *conn) listRooms(command comms.ListRooms) comms.Event {
+	if c.router.directory.IsLoading() { // A search of all rooms would silently omit some.
+		return comms.Error{Code: comms.CodeNotReady, Message: "the list of rooms is being loaded; try again", Retry: 100}
+	}
 	list := c.router.directory.List(command)
 	if !command.Usage {
 		return list

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
@@ -103,5 +104,21 @@ func TestReportOverridesRoomsFile(t *testing.T) {
 	check("after all reports", "bar own ", "bar own ")
 	if about := d.Greeting()[0].Description; about != "of the shards" {
 		t.Errorf("got description %q in the greeting, want the shards'", about)
+	}
+}
+
+func TestListIsLoadingUntilItIsCompleteOrOverdue(t *testing.T) {
+	d := New(nil, slog.New(slog.DiscardHandler))
+	if d.askedAt = time.Now().Add(-loadTimeout); d.IsLoading() {
+		t.Error("the list waits for a shard that does not answer")
+	}
+	for p := range membership.Partitions {
+		if d.askedAt = time.Now(); !d.IsLoading() {
+			t.Fatalf("the list is ready without partition %d", p)
+		}
+		d.Record(comms.RoomReport{Partition: p})
+	}
+	if d.IsLoading() {
+		t.Error("the complete list is still loading")
 	}
 }

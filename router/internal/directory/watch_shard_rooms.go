@@ -14,6 +14,9 @@ import (
 // Watch receives a shard's room reports until ctx ends.
 func (d *Directory) Watch(ctx context.Context, peers *peer.Pool, m membership.Member) {
 	defer d.watches.forget(m.Boot)
+	d.mu.Lock()
+	d.askedAt = time.Now()
+	d.mu.Unlock()
 	report := func(p comms.RoomReport) {
 		d.Record(p)
 		d.watches.record(m.Boot, true)
