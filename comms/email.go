@@ -8,7 +8,8 @@ import (
 
 // Account operations that send an email. NewEmailRequest describes how to use them.
 const (
-	// SetEmail replaces the user's address with Value, and sends a code to it. Routers accept it from the account's owner.
+	// SetEmail sends a code to the user's new address, in Value. A working address stays until VerifyEmail. Routers
+	// accept it from the account's owner.
 	SetEmail = "email"
 	// EmailFirstCode is like FirstCode, but sends the link to the address from the user's import. Operators may send it.
 	EmailFirstCode = "email-first-code"
@@ -44,6 +45,7 @@ const (
 // Email is a user's address, with the user's choices. It is zero if the user has no address.
 type Email struct {
 	Address  string `json:"address,omitempty"`
+	Next     string `json:"next,omitempty"`     // replaces a working Address once it is confirmed
 	Verified bool   `json:"verified,omitempty"` // otherwise the address gets only its code or link
 	Rejected bool   `json:"rejected,omitempty"` // the mail server has rejected the address, which is therefore suspended
 	Off      bool   `json:"off,omitempty"`      // the user has unsubscribed

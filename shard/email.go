@@ -38,7 +38,7 @@ func (s *Server) sendEmail(email *mail.Request, err error) error {
 // warnFormerAddress follows a stored change. before is the user's account before it.
 func (s *Server) warnFormerAddress(c comms.ChangeName, before *accounts.Entry) {
 	isRemoved := c.Do == comms.ConfigureEmail && c.Value == comms.EmailRemove
-	if isRemoved || c.Do == comms.SetEmail && c.Value != before.Email().Address {
+	if isRemoved || c.Do == comms.VerifyEmail && before.Email().Next != "" {
 		s.wg.Go(func() { s.mailer.WarnFormerAddress(s.ctx, c.User, before.Email()) })
 	}
 }

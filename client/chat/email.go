@@ -65,6 +65,8 @@ func describeEmail(email comms.Email, isSending bool) string {
 		return "This server sends no email. It has your address " + email.Address + "; /email remove deletes it."
 	case email.Address == "":
 		return "You have no email address here. To get an email about messages that you have missed, type /email ADDRESS."
+	case email.Next != "":
+		return email.Next + " replaces " + email.Address + " once you type /email verify CODE, with the code from that mailbox."
 	case email.Rejected:
 		return "The mail server has rejected " + email.Address + ", so you get no email. Type /email ADDRESS to try again."
 	case !email.Verified:

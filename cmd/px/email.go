@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
@@ -21,12 +22,24 @@ import (
 	"positivity-exchange/comms"
 )
 
+// applyTime is how long the shards may take to apply a changed setting.
+const applyTime = 2 * time.Second
+
 // testEmail runs px config test-email.
 func testEmail(c *cli.Context) error {
 	address := c.Args().First()
 	if c.NArg() != 1 || comms.CheckEmailAddress(address) != nil {
 		return cmdline.Usagef("px config test-email requires one address, such as ada@example.org")
 	}
+	cluster, err := readSettings(c)
+	if err != nil {
+		return err
+	}
+	var changed int64
+	for _, setting := range cluster.Stored {
+		changed = max(changed, setting.Changed)
+	}
+	time.Sleep(min(time.Until(time.UnixMilli(changed).Add(applyTime)), applyTime))
 	o, err := newOperator(c)
 	if err != nil {
 		return err

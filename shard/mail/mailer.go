@@ -31,6 +31,8 @@ const (
 	idleTimeout = 5 * time.Second
 	// dialPause follows a failure to connect or log in. Servers ban a client that tries a wrong password for each user.
 	dialPause = 10 * time.Second
+	// redialInterval is how often a shard that could not connect tries again without an email, so that its fault ends.
+	redialInterval = 30 * time.Second
 	// failureShown is how long a failure stays in the cluster status if no later email shows that it is fixed.
 	failureShown = time.Hour
 	// maxCause limits the text from the server in an error, in bytes.
@@ -99,12 +101,38 @@ func New(opts Options) *Mailer {
 	}
 }
 
-// Run closes the idle connections, until ctx ends.
+// Run closes the idle connections, and notices when the server is back, until ctx ends.
 func (m *Mailer) Run(ctx context.Context) {
 	for ctxtime.Tick(ctx, idleTimeout) == nil {
 		m.closeIdle(idleTimeout)
+		m.redial(ctx, time.Now())
 	}
 	m.closeIdle(0)
+}
+
+// redial ends a reported failure to connect or log in, if that works again.
+func (m *Mailer) redial(ctx context.Context, now time.Time) {
+	config := m.opts.Config()
+	m.mu.Lock()
+	isDue := m.failure != nil && !m.pausedAt.IsZero() && now.Sub(m.pausedAt) >= redialInterval && now.Sub(m.failedAt) < failureShown
+	m.mu.Unlock()
+	if !isDue || !config.isOn() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, m.timeout)
+	defer cancel()
+	if c, err := m.connect(ctx, config); err == nil {
+		c.close()
+		m.observe(nil)
+	}
+}
+
+// observe records the outcome of an attempt.
+func (m *Mailer) observe(err error) {
+	m.outage.Observe(err)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.failure, m.failedAt = err, time.Now()
 }
 
 func (m *Mailer) closeIdle(age time.Duration) {
@@ -170,10 +198,7 @@ func (m *Mailer) send(ctx context.Context, config Config, msg message) (answer s
 	default:
 		err = errors.New(publicCause(err))
 	}
-	m.outage.Observe(err)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.failure, m.failedAt = err, time.Now()
+	m.observe(err)
 	return oneLine(answer), err
 }
 
@@ -224,12 +249,16 @@ func (m *Mailer) isPaused() bool {
 	return time.Since(m.pausedAt) < dialPause
 }
 
-// privateParts matches the library's list of recipients, and any address in the server's answer.
-var privateParts = regexp.MustCompile(`, affected (recipient|message).*|\S*@\S*`)
+var (
+	// affectedParts matches the recipient and the message ID that the library appends to an error.
+	affectedParts = regexp.MustCompile(`, affected (recipient|message).*`)
+	anyAddress    = regexp.MustCompile(`[^\s"]*@[^\s"]*`)
+)
 
 // publicCause returns an error's text for the cluster status and the log, whose readers must not learn addresses.
 func publicCause(err error) string {
-	return textfile.Shorten(privateParts.ReplaceAllString(oneLine(err.Error()), ""), maxCause, " …")
+	cause := affectedParts.ReplaceAllString(oneLine(err.Error()), "")
+	return textfile.Shorten(anyAddress.ReplaceAllString(cause, "…"), maxCause, " …")
 }
 
 // note stores the outcome of an email. If that fails, the email is at worst sent again.

@@ -240,3 +240,15 @@ func FuzzParseServer(f *testing.F) {
 		}
 	})
 }
+
+func TestFaultEndsWithoutAnotherEmail(t *testing.T) {
+	server := mailtest.Start(t, "smtp")
+	m, config := newMailer(t, server.URL, mailtest.Password)
+	config.Password = "the former one"
+	if _, err := m.send(t.Context(), config, message{to: "ada@example.org"}); err == nil || m.Faults(time.Now()) == nil {
+		t.Fatalf("got %v, want a fault", err)
+	}
+	if m.redial(t.Context(), time.Now().Add(redialInterval)); m.Faults(time.Now()) != nil {
+		t.Errorf("got the faults %v, want none", m.Faults(time.Now()))
+	}
+}

@@ -222,14 +222,15 @@ func TestUserManagesHerAddressInTheTerminal(t *testing.T) {
 	ada := newTerminal(t).open("ada", 250, 40, fmt.Sprintf(script, pxBinary(), m.router, code))
 	ada.seeText("hello")
 	ada.line("/email new@example.org")
-	ada.seeText("/email text on includes them")
-	if warning := m.mailOf("ada"); !strings.Contains(warning.Subject, "was removed") {
-		t.Errorf("the former address got %q", warning.Subject)
-	}
+	ada.seeText("new@example.org replaces ada@example.org once")
 	ada.line("/email verify aaaa-aaaa-aaaa")
 	ada.seeText("this code is wrong")
 	ada.line(regexp.MustCompile(`/email verify \S+`).FindString(m.mailOf("new").Body))
 	ada.seeText("are mailed to new@example.org")
+	ada.seeText("/email text on includes them")
+	if warning := m.mailOf("ada"); !strings.Contains(warning.Subject, "was removed") {
+		t.Errorf("the former address got %q", warning.Subject)
+	}
 
 	m.smtp.OnRecipient(func(string) error { return mailtest.Rejection(550, 5, 1, 1, "no such user") })
 	ada.typeText("\x1b[O") // focus-out event

@@ -55,6 +55,7 @@ func (m *mailbox) flags() map[string]*bool {
 func (e *Entry) mailbox() (m mailbox) {
 	fields, _ := url.ParseQuery(e.encodedEmail) // The result has all valid pairs.
 	m.Address, m.source, m.token, m.codeHash = fields.Get("address"), fields.Get("source"), fields.Get("token"), fields.Get("code")
+	m.Next = fields.Get("next")
 	m.codeExpires, _ = strconv.ParseInt(fields.Get("expires"), 10, 64) // An invalid time counts as expired.
 	for name, flag := range m.flags() {
 		*flag = fields.Has(name)
@@ -63,7 +64,7 @@ func (e *Entry) mailbox() (m mailbox) {
 }
 
 func (e *Entry) setMailbox(m mailbox) {
-	fields := url.Values{"address": {m.Address}, "source": {m.source}, "token": {m.token}, "code": {m.codeHash}}
+	fields := url.Values{"address": {m.Address}, "next": {m.Next}, "source": {m.source}, "token": {m.token}, "code": {m.codeHash}}
 	maps.DeleteFunc(fields, func(_ string, values []string) bool { return values[0] == "" })
 	if m.codeExpires != 0 {
 		fields.Set("expires", strconv.FormatInt(m.codeExpires, 10))
@@ -131,10 +132,15 @@ func (e *Entry) setEmail(c comms.ChangeName, now time.Time) error {
 	if err := e.checkOwnDevice(c); err != nil {
 		return err
 	}
-	if before := e.mailbox(); before.Address == c.Value && before.Verified && !before.Rejected {
+	m := e.mailbox()
+	switch {
+	case !m.Verified || m.Rejected:
+		m = newMailbox(c.Value, fromUser)
+	case m.Address == c.Value:
 		return notAllowed("this is already your address")
+	default: // A typo must not end the user's emails.
+		m.Next = c.Value
 	}
-	m := newMailbox(c.Value, fromUser)
 	m.codeHash, m.codeExpires = c.Code, now.Add(emailCodeLifetime).UnixMilli()
 	e.setMailbox(m)
 	e.provisional = false // Unregistering would not erase the address.
@@ -150,7 +156,10 @@ func (e *Entry) verifyEmail(c comms.ChangeName, now time.Time) error {
 	if c.Code != m.codeHash || now.UnixMilli() > m.codeExpires {
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong or has expired; enter your address again for a new one"}
 	}
-	m.Verified = true // The hash stays, so that a retry succeeds.
+	if m.Next != "" {
+		m = newMailbox(m.Next, fromUser)
+	}
+	m.Verified, m.codeHash, m.codeExpires = true, c.Code, e.mailbox().codeExpires // The code stays, so that a retry succeeds.
 	e.setMailbox(m)
 	return nil
 }
@@ -196,6 +205,9 @@ func (e *Entry) noteDelivery(c comms.ChangeName, _ time.Time) error {
 	}
 	if c.Do == comms.SuspendEmail && c.Value == m.Address {
 		m.Rejected = true
+	}
+	if c.Do == comms.SuspendEmail && c.Value == m.Next {
+		m.Next, m.codeHash = "", ""
 	}
 	e.setMailbox(m)
 	return nil
@@ -260,7 +272,10 @@ func (e *Entry) adoptEmail(address string) {
 		m = newMailbox(address, fromProvider)
 		m.Off = isOff
 	}
-	m.Verified, m.source, m.codeHash = true, fromProvider, ""
+	m.Verified, m.source = true, fromProvider
+	if m.Next == "" { // Otherwise the code is for the user's own choice.
+		m.codeHash = ""
+	}
 	e.setMailbox(m)
 }
 

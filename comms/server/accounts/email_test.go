@@ -71,7 +71,7 @@ func TestEmailAddressFollowsTheAccount(t *testing.T) {
 		"mailed link used":     {mailed, imported, true, false},
 		"printed link used":    {after(sent, printed...), imported, false, false},
 		"signed out":           {after(printed, own(comms.SignOutKey, "", "")), imported, false, false},
-		"new address":          {after(mailed, own(comms.SetEmail, "c", other)), other, false, false},
+		"new address":          {after(mailed, own(comms.SetEmail, "c", other)), imported, true, false},
 		"new address verified": {after(mailed, own(comms.SetEmail, "c", other), own(comms.VerifyEmail, "c", "")), other, true, false},
 		"off":                  {after(mailed, own(comms.ConfigureEmail, "", comms.EmailOff)), imported, false, false},
 		"rejected":             {after(mailed, comms.ChangeName{Do: comms.SuspendEmail, Value: imported}), imported, false, false},

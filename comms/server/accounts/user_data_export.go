@@ -24,6 +24,7 @@ func (d *Directory) Export(name string) (facts []comms.Fact) {
 	add("display name", e.Profile().Name)
 	add("invited by", e.InvitedBy)
 	add("email address", e.Email().Address)
+	add("unconfirmed email address", e.Email().Next)
 	if e.Operator {
 		add("operator", "yes")
 	}
