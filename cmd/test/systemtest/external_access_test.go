@@ -145,10 +145,10 @@ func externalRequests() []externalRequest {
 var externalActions = map[string][]string{
 	"yes": {
 		comms.LeaveName, comms.StayName, comms.AddCode, comms.RemoveKey, comms.SetDisplayName, comms.SetPicture,
-		comms.SetPhone, comms.SetSubscription,
+		comms.SetPhone, comms.SetSubscription, comms.ConfigureEmail,
 	},
-	comms.CodeBadField: {comms.AddPasskey},       // It is allowed, but validAction has no passkey.
-	comms.CodeBadCode:  {comms.AcceptInvitation}, // It is allowed, but validAction has no invitation.
+	comms.CodeBadField: {comms.AddPasskey},                          // It is allowed, but validAction has no passkey.
+	comms.CodeBadCode:  {comms.AcceptInvitation, comms.VerifyEmail}, // They are allowed, but validAction has no valid code.
 	"no": {
 		comms.ClaimName, comms.UseName, comms.UnclaimName, comms.DeleteName, comms.AddKey, comms.AdmitKey, comms.SignOutKey,
 		comms.ReplaceKey, comms.FirstCode, comms.RecoverCode, comms.UsePasskey, comms.AddHook, comms.AddReader, comms.AddBot,
@@ -160,6 +160,8 @@ var externalActions = map[string][]string{
 		comms.MakeExternal, comms.MakeInternal, comms.SetDoor, comms.SetAccess, comms.SetTeamName, comms.FinishSetup,
 		comms.SetHostKey, comms.ChangeSecret, comms.PinPartition, comms.SetDefaultRooms, comms.SetCallURL, comms.SetException,
 		comms.SetAutoRebalance, comms.SignOnInvited, comms.ChangeSettings, comms.OfferSignOn, comms.SetSignOnAge,
+		comms.EmailFirstCode, comms.EmailInvitation, comms.TestEmail, comms.Unsubscribe, comms.NoteEmailed, comms.SuspendEmail,
+		comms.SetEmail, // It is allowed, but this server sends no email.
 	},
 }
 
@@ -173,6 +175,10 @@ func validAction(t *testing.T, user, do string) comms.ChangeName {
 		c.Value, c.Places = sharedRoom, 1
 	case comms.Invite, comms.InviteOperator:
 		c.Places = 1
+	case comms.SetEmail, comms.EmailInvitation, comms.TestEmail, comms.SuspendEmail:
+		c.Value = "eve@example.org"
+	case comms.ConfigureEmail:
+		c.Value = comms.EmailRemove
 	case comms.ChangeSecret:
 		c.Code, c.Value = "u7RkUD8js21g5VjU", "use k3f9q2x7 p8ndZ4wc"
 	}
@@ -270,7 +276,8 @@ func (team *externalTeam) checkOtherRequests(way accessWay) {
 			response := p.ask(own)
 			way.check(team.t, "router", want, own, response)
 			way.check(team.t, "router", "no", other, p.ask(other))
-			if refusal, _ := response.(comms.Error); want == "no" && refusal.Message != accounts.ErrExternal.Message {
+			refusal, _ := response.(comms.Error)
+			if isBarred := want == "no" && do != comms.SetEmail; isBarred && refusal.Message != accounts.ErrExternal.Message {
 				team.t.Errorf("%s: %s: got %+v, want %q", way.name, do, response, accounts.ErrExternal.Message)
 			}
 		}

@@ -65,6 +65,8 @@ var strangerRoutes = map[string]string{
 	"GET /move/code":                  "web GET /move/code",
 	"GET /move/finish":                "web GET /move/finish",
 	"GET /move/urls":                  "web GET /move/urls",
+	"GET /unsubscribe/{user}/{token}": "web GET /unsubscribe/zelda/0",
+	"GET /message/{room}/{seq}":       "web GET /message/merger/2",
 	"POST /passkey":                   "web POST /passkey",
 }
 
