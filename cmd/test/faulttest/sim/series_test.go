@@ -132,3 +132,13 @@ func TestSeriesOfReminders(t *testing.T) {
 		expectReminder(5)
 	})
 }
+
+func TestResumingKeepsALaterStart(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
+		bob.useUTC()
+		series := bob.schedule("every day 9:00 from 5 January: stand-up")
+		bob.run("/schedule resume %d", series.Seq)
+		w.pass(time.Second)
+		bob.awaitSeries("for Wed 5 09:00")
+	})
+}
