@@ -52,9 +52,10 @@ type cluster struct {
 	quiet     []*user // the writer of each quiet room; a subset of users
 	rejoinErr error   // why the reconnecting reader failed to rejoin
 
-	retention time.Duration // the rooms' retention period; 0 means forever
-	history   *checker.History
-	lines     bytes.Buffer // the history as text
+	retention        time.Duration // the rooms' retention period; 0 means forever
+	privateRetention time.Duration // the same for private rooms
+	history          *checker.History
+	lines            bytes.Buffer // the history as text
 }
 
 const (

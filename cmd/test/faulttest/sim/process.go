@@ -181,8 +181,11 @@ func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logge
 		Name: p.name, Boot: self.Boot, Cluster: "twin", Listener: ln, Log: p.log, Gossip: p.view, Monitor: p.monitor,
 		Peers: shard.NewPeers(peers, p.name, self.Boot), Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
 		Ownership: ownership.Options{Logger: logger},
-		Settings:  shard.Settings{Limits: room.Limits{Retention: p.cluster.retention}, Push: p.cluster.push, PushDelay: p.cluster.pushDelay},
-		Nodes:     peers, Accounts: p.accounts, DoubtsClock: p.cluster.doubtsClock.Load, Health: &p.health,
+		Settings: shard.Settings{
+			Limits: room.Limits{Retention: p.cluster.retention, PrivateRetention: p.cluster.privateRetention},
+			Push:   p.cluster.push, PushDelay: p.cluster.pushDelay,
+		},
+		Nodes: peers, Accounts: p.accounts, DoubtsClock: p.cluster.doubtsClock.Load, Health: &p.health,
 		RequestStep: func(ctx context.Context, step comms.SetFact) error {
 			if p.cluster.failsSteps.Load() {
 				return &comms.Error{Code: comms.CodeNotReady, Message: "not now"}

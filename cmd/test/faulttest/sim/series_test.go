@@ -142,3 +142,19 @@ func TestResumingKeepsALaterStart(t *testing.T) {
 		bob.awaitSeries("for Wed 5 09:00")
 	})
 }
+
+func TestSeriesPausesAfterRetentionRemovesItsNote(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
+		bob.useUTC()
+		series := bob.schedule("every day 9:00: stand-up")
+		w.cluster.privateRetention = time.Minute
+		bob = w.restartAt(1, 0, 10)
+		bob.run("/join tea")
+		bob.run("retention requires a user's activity")
+		w.pass(3 * time.Minute)
+		w.await("the note to expire", func() bool { return w.stored(series.Notes, "stand-up") == nil })
+		w.restartAt(1, 9, 0)
+		w.expectReturned(series, schedule.ReasonNoText)
+		w.expectStored("tea", "stand-up", 0)
+	})
+}
