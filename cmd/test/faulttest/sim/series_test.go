@@ -147,11 +147,11 @@ func TestSeriesPausesAfterRetentionRemovesItsNote(t *testing.T) {
 	onVirtualTime(t, func(t *testing.T, w *team, bob *device) {
 		bob.useUTC()
 		series := bob.schedule("every day 9:00: stand-up")
-		w.cluster.privateRetention = time.Minute
+		w.cluster.privateRetention = 20 * time.Second
 		bob = w.restartAt(1, 0, 10)
 		bob.run("/join tea")
 		bob.run("retention requires a user's activity")
-		w.pass(3 * time.Minute)
+		w.pass(30 * time.Second)
 		w.await("the note to expire", func() bool { return w.stored(series.Notes, "stand-up") == nil })
 		w.restartAt(1, 9, 0)
 		w.expectReturned(series, schedule.ReasonNoText)
