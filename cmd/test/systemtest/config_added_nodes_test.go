@@ -150,7 +150,8 @@ type settingCase struct {
 	applies     func(*settingsProbe) bool // nil if only the fault can be observed
 }
 
-// settingCases covers all settings except tls-cert: nodes that differ in that cannot connect to each other.
+// settingCases covers all settings except tls-cert, because nodes that differ in that cannot connect to each other, and
+// those of email, which have no flags.
 func settingCases(t *testing.T, pushHost string) []settingCase {
 	const day = 24 * time.Hour
 	file := func(content string) string {
@@ -178,8 +179,9 @@ func settingCases(t *testing.T, pushHost string) []settingCase {
 		{"push-token-file", file("http://" + pushHost + " tk_a"), nil},
 		{"limit-exempt", "off", (*settingsProbe).limitsLocalhost},
 	}
+	omitted := []string{settings.TLSCert, settings.SMTPURL, settings.SMTPPassword, settings.EmailFrom, settings.EmailDelay}
 	for _, s := range settings.All() {
-		if s.Name != settings.TLSCert && !slices.ContainsFunc(cases, func(c settingCase) bool { return c.name == s.Name }) {
+		if !slices.Contains(omitted, s.Name) && !slices.ContainsFunc(cases, func(c settingCase) bool { return c.name == s.Name }) {
 			t.Errorf("the setting %s has no case", s.Name)
 		}
 	}

@@ -162,8 +162,9 @@ func TestLongWebEditKeepsANewerOne(t *testing.T) {
 	p, seq := d.tabs[0], d.first[inHall]+1
 	p.do("Page.bringToFront", nil)
 	startEdit := func(text string) {
-		p.eval(fmt.Sprintf(`$('#rows [data-seq="%d"] article').focus()`, seq))
-		p.click(".toolbar [data-do=edit]", "")
+		// A redrawn row loses its toolbar, so one script focuses the row and clicks.
+		p.await(fmt.Sprintf(`($('#input').focus(), $('#rows [data-seq="%d"] article').focus(),
+			$$('.toolbar [data-do=edit]').some(button => (button.click(), true)))`, seq))
 		p.see("#context", "Editing")
 		p.eval("$('#input').select()")
 		p.typeText(text)
