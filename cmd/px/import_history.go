@@ -162,7 +162,9 @@ func runHistoryImport(c *cli.Context, progress *historyProgress) error {
 		return fmt.Errorf("%w; to resume the import, run the same command again", err)
 	}
 	progress.Clear()
-	fmt.Fprintf(os.Stderr, "imported %s; start px, and create links for the new accounts with px user invite --all, or add --email to send them\n", count(summary.Imported, "message"))
+	fmt.Fprintf(os.Stderr, "imported %s; start px, and create links for the new accounts with px user invite --all, "+
+		"or add --email to send them\n",
+		count(summary.Imported, "message"))
 	return nil
 }
 

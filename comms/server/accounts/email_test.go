@@ -96,7 +96,8 @@ func TestEmailAddressFollowsTheAccount(t *testing.T) {
 		}
 		address, isListed := d.ada().Email().Address, len(d.AwaitingEmail(d.now)) == 1
 		if address != c.address || d.GetsEmail("ada") != c.getsEmail || isListed != c.isListed {
-			t.Errorf("%s: got %q, email %v, listed %v; want %q, %v, %v", name, address, d.GetsEmail("ada"), isListed, c.address, c.getsEmail, c.isListed)
+			t.Errorf("%s: got %q, email %v, listed %v; want %q, %v, %v",
+				name, address, d.GetsEmail("ada"), isListed, c.address, c.getsEmail, c.isListed)
 		}
 		isExported := slices.Contains(d.Export("ada"), comms.Fact{Key: "email address", Value: address})
 		if isExported != (address != "") {
