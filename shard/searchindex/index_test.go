@@ -106,3 +106,20 @@ func TestReplyToALaterPartJoinsTheThread(t *testing.T) {
 		t.Errorf("got the root %d with %+v, %v; want the first part with one reply", root, found, err)
 	}
 }
+
+// Without a copy of the text, even an indexed block is read from the log. That must not use up a late request.
+func TestLateRequestForAThreadMakesProgress(t *testing.T) {
+	m := newModel(Options{})
+	m.post("go", "ada", "question", 0)
+	for range 3 * blockRecords {
+		m.post("go", "bob", "answer", 1)
+	}
+	if _, _, err := m.room("go").Thread(t.Context(), 1, 0, unhurried()); err != nil {
+		t.Fatal(err)
+	}
+	m.edit("go", blockRecords, "another answer")
+	_, found, err := m.room("go").Thread(t.Context(), 1, 0, Limits{Records: 500, Bytes: 1 << 20})
+	if err != nil || len(found.Records) != 3*blockRecords {
+		t.Errorf("got %+v, %v; want all replies, because only one block is missing", found, err)
+	}
+}

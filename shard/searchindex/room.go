@@ -50,8 +50,9 @@ func (room Room) Build(ctx context.Context) error {
 // reader provides a room's blocks to one operation, from the index or from the log.
 type reader struct {
 	Room
-	loadSize uint64                 // number of blocks in the next read from the log
-	loaded   map[uint64]loadedBlock // the blocks of the last read, which the index may not have kept
+	loadSize   uint64                 // number of blocks in the next read from the log
+	loaded     map[uint64]loadedBlock // the blocks of the last read, which the index may not have kept
+	hasIndexed bool                   // a missing block has been read; the text of an indexed one does not count
 }
 
 // loadedBlock is a block together with its records.
@@ -81,12 +82,13 @@ func (r *reader) cached(number uint64) *block {
 	return r.Partition.block(r.Name, number, r.Last)
 }
 
-// block returns a block from the index or the log. A full index keeps no progress, so the deadline then does not apply.
+// block returns a block from the index or the log. The deadline applies only once the operation has added to the index,
+// so that repeating it makes progress. It never applies to a full index.
 func (r *reader) block(ctx context.Context, number uint64, to direction, deadline time.Time) (*block, error) {
 	if b := r.cached(number); b != nil {
 		return b, nil
 	}
-	isLate := r.loaded != nil && time.Now().After(deadline)
+	isLate := r.hasIndexed && time.Now().After(deadline)
 	if isLate && r.Partition.isGrowing() {
 		return nil, ErrIndexing
 	}
@@ -106,7 +108,7 @@ func (r *reader) loadMissing(ctx context.Context, number uint64, to direction) e
 			numbers.first--
 		}
 	}
-	r.loadSize = min(max(4*r.loadSize, 4), maxLoadBlocks)
+	r.loadSize, r.hasIndexed = min(max(4*r.loadSize, 4), maxLoadBlocks), true
 	return r.load(ctx, numbers)
 }
 
