@@ -25,12 +25,12 @@ func (p Part) ID() string { return fmt.Sprintf("%s..%dof%d", p.Of, p.Number, p.C
 
 // FindPart parses the message ID of a part. For the ID of an ordinary message, ok is false.
 func FindPart(id string) (p Part, ok bool) {
-	i := strings.LastIndex(id, "..")
-	if i < 1 { // Most IDs belong to ordinary messages and have no part suffix.
+	dot := strings.LastIndexByte(id, '.') // Clients ask this for every line, and LastIndex is many times slower.
+	if dot < len("x.") || id[dot-1] != '.' {
 		return p, false
 	}
-	number, count, _ := strings.Cut(id[i+len(".."):], "of")
-	p = Part{id[:i], parsePartNumber(number), parsePartNumber(count)}
+	number, count, _ := strings.Cut(id[dot+1:], "of")
+	p = Part{id[:dot-1], parsePartNumber(number), parsePartNumber(count)}
 	return p, 1 <= p.Number && p.Number <= p.Count && p.Count > 1
 }
 
