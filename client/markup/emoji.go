@@ -74,6 +74,9 @@ const maxLargeEmoji = 3
 
 // IsLargeEmoji reports whether a message has only a few emoji, and spaces.
 func IsLargeEmoji(text string) bool {
+	if first, _ := utf8.DecodeRuneInString(text); first < utf8.RuneSelf && unicode.IsLetter(first) { // Most messages.
+		return false
+	}
 	count := 0
 	for characters := uniseg.NewGraphemes(text); characters.Next(); {
 		if characters.Str() == " " {

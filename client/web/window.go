@@ -20,7 +20,7 @@ import (
 // walks all rows of the window, and renders those whose inputs have changed.
 
 // maxAppended is how many lines are added to a window before it is computed again, which removes rows at its top.
-const maxAppended = 5 * windowStep
+const maxAppended = 20 * windowStep
 
 // rowKey identifies a line of a room. Local lines have no sequence number, and may be identical.
 type rowKey struct {
