@@ -2,7 +2,6 @@ package comms
 
 import (
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 )
@@ -15,7 +14,9 @@ type Position struct {
 }
 
 // String formats the position as SEQ@EPOCH, for scripts to save.
-func (p Position) String() string { return fmt.Sprintf("%d@%d", p.Seq, p.Epoch) }
+func (p Position) String() string {
+	return strconv.FormatUint(p.Seq, 10) + "@" + strconv.FormatUint(p.Epoch, 10)
+}
 
 // ParsePosition parses the format of Position.String, or a bare sequence number. It returns nil for empty text.
 func ParsePosition(text string) (*Position, error) {

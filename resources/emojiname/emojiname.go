@@ -14,16 +14,18 @@ import (
 //go:embed names.txt
 var names string
 
-var emojiByName = sync.OnceValue(func() map[string]string {
-	all := map[string]string{}
+// index returns the emoji by each of their names, and the main names by emoji.
+var index = sync.OnceValues(func() (emojiByName, mainNames map[string]string) {
+	emojiByName, mainNames = map[string]string{}, map[string]string{}
 	_, lines, _ := strings.Cut(names, "\n") // The first line credits the sources.
 	for line := range strings.Lines(lines) {
 		words := strings.Fields(line)
+		mainNames[words[0]] = words[1]
 		for _, name := range words[1:] {
-			all[name] = words[0]
+			emojiByName[name] = words[0]
 		}
 	}
-	return all
+	return emojiByName, mainNames
 })
 
 // skinTones matches the end of a name such as Slack's "+1::skin-tone-2" or Mattermost's "+1_light_skin_tone".
@@ -33,11 +35,12 @@ var skinTones = sync.OnceValue(func() *regexp.Regexp {
 
 // Emoji returns the emoji with a name, which has no surrounding colons. It returns "" for a custom emoji.
 func Emoji(name string) string {
-	return emojiByName()[skinTones().ReplaceAllString(strings.ToLower(name), "")]
+	emojiByName, _ := index()
+	return emojiByName[skinTones().ReplaceAllString(strings.ToLower(name), "")]
 }
 
 // Of returns the main name of an emoji, or "" if it has none.
 func Of(emoji string) string {
-	_, rest, _ := strings.Cut(names, "\n"+emoji+" ")
-	return rest[:max(0, strings.IndexAny(rest, " \n"))]
+	_, mainNames := index()
+	return mainNames[emoji]
 }

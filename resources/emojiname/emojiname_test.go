@@ -24,7 +24,8 @@ func TestEmoji(t *testing.T) {
 }
 
 func TestEveryNameIsAValidReaction(t *testing.T) {
-	for name, emoji := range emojiByName() {
+	emojiByName, _ := index()
+	for name, emoji := range emojiByName {
 		if parsed, ok := comms.ParseEmoji(Emoji(name)); !ok || parsed != emoji {
 			t.Errorf("%s: got %q, %t, want %q", name, parsed, ok, emoji)
 		}

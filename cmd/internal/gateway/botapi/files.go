@@ -1,6 +1,7 @@
 package botapi
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"encoding/base64"
@@ -24,6 +25,9 @@ import (
 
 // transferTimeout limits how long an upload or a download may make no progress.
 const transferTimeout = 10 * time.Minute
+
+// uploadBuffer is how much of an upload is received or spooled at once. A multipart.Reader handles only 4 KB at a time.
+const uploadBuffer = 256 << 10
 
 // Limits on the memory that a multipart form takes.
 const (
@@ -84,26 +88,27 @@ func (q *request) allowTransfer() {
 
 // transferBody is a request's body that may take any time as long as it makes progress.
 type transferBody struct {
-	io.ReadCloser
+	body    io.Reader
 	request *request
 }
 
 func (b transferBody) Read(p []byte) (int, error) {
 	b.request.allowTransfer()
-	return b.ReadCloser.Read(p)
+	return b.body.Read(p)
 }
 
 // readUploads returns the files of a multipart form, or the body as one file. It writes their content to spool, and the
 // other fields to q.Form.
 func (q *request) readUploads(spool *atomicfile.Spool) (files []client.Upload, err error) {
-	q.Body = transferBody{q.Body, q}
-	q.Form = q.URL.Query() // Otherwise FormValue would parse a file as a form.
+	q.Body = io.NopCloser(bufio.NewReaderSize(transferBody{q.Body, q}, uploadBuffer)) // The server closes the original.
+	q.Form = q.URL.Query()                                                            // Otherwise FormValue would parse a file as a form.
 	var spooled int64
+	buffered := bufio.NewWriterSize(struct{ io.Writer }{spool}, uploadBuffer) // A file's ReadFrom would bypass the buffer.
 	add := func(name string, content io.Reader) error {
-		size, err := io.Copy(spool, content)
+		size, err := buffered.ReadFrom(content)
 		files = append(files, client.Upload{Name: name, Content: io.NewSectionReader(spool, spooled, size)})
 		spooled += size
-		return err
+		return cmp.Or(err, buffered.Flush())
 	}
 	if !strings.HasPrefix(q.Header.Get("Content-Type"), "multipart/") {
 		err := add(q.FormValue("filename"), q.Body)
