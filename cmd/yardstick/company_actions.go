@@ -102,7 +102,7 @@ func (r *growthRun) useBotAPI(n int) error {
 	call := func(method, path, body, want string) func() error {
 		return func() error {
 			ids := strings.NewReplacer("OLDEST", oldest, "ROOT", root)
-			response, err := r.callAPI(token, method, ids.Replace(path), ids.Replace(body), want)
+			response, err := r.callAPI(token, method, "/api/v4/"+ids.Replace(path), ids.Replace(body), want)
 			var list struct{ Order []string }
 			if json.Unmarshal(response, &list) == nil && len(list.Order) > 0 {
 				oldest = list.Order[len(list.Order)-1]
@@ -115,7 +115,7 @@ func (r *growthRun) useBotAPI(n int) error {
 		return err
 	}
 	root = oldest
-	return r.record("bot API", []growthStep{
+	err = r.record("bot API", []growthStep{
 		{"catch up", call("GET", "inbox", "", "wake up")},
 		{"list rooms", call("GET", "users/me/channels", "", mainRoom)},
 		{"newest posts", call("GET", posts, "", marker(r.stored()))},
@@ -123,8 +123,29 @@ func (r *growthRun) useBotAPI(n int) error {
 		{"page forward", call("GET", posts+"&after=OLDEST", "", "order")},
 		{"search", call("POST", search, `{"terms": "`+companyRare+`"}`, companyRare)},
 		{"get a thread", call("GET", "posts/ROOT/thread", "", marker(longThread))},
+		{"page a thread forward", call("GET", "posts/ROOT/thread?direction=down&perPage=100", "", marker(longThread+1))},
 		{"post", call("POST", "posts", `{"channel_id": "`+mainRoom+`", "message": "posted"}`, "posted")},
 		{"reply", call("POST", "posts", `{"channel_id": "`+mainRoom+`", "root_id": "ROOT", "message": "replied"}`, "replied")},
+	})
+	if err != nil {
+		return err
+	}
+	return r.useMCP(token, root)
+}
+
+// useMCP follows useBotAPI, whose reply is the newest in the thread with the ID root.
+func (r *growthRun) useMCP(token, root string) error {
+	call := func(tool, arguments, want string) func() error {
+		const request = `{"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": %q, "arguments": %s}}`
+		return func() error {
+			_, err := r.callAPI(token, "POST", "/mcp", fmt.Sprintf(request, tool, arguments), want)
+			return err
+		}
+	}
+	return r.record("MCP", []growthStep{
+		{"read a room", call("read_room", `{"room": "`+mainRoom+`"}`, "posted")},
+		{"search", call("search", `{"query": "`+companyRare+`"}`, companyRare)},
+		{"read a thread", call("read_thread", `{"room": "`+mainRoom+`", "id": "`+root+`"}`, "replied")},
 	})
 }
 
@@ -154,11 +175,13 @@ func (r *growthRun) createBot(name string) (token string, err error) {
 func (r *growthRun) callAPI(token, method, path, body, want string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(r.ctx, stepTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, method, r.webURL+"/api/v4/"+path, strings.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, method, r.webURL+path, strings.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("Authorization", "Bearer "+token)
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Accept", "application/json, text/event-stream") // MCP requires both.
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err
