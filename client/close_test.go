@@ -72,6 +72,34 @@ func TestCloseReadsUntilShardDisconnects(t *testing.T) {
 	})
 }
 
+func TestCloseDoesNotReadTheRestOfAHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, dial := newPipeCluster("s1")
+		defer c.wg.Wait()
+		join := func(user string, after *comms.Position) *client.Session {
+			s, err := client.Connect(t.Context(), client.Options{Routers: []string{"router"}, User: user, EventBuffer: 1, Dial: dial})
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { s.Close() })
+			if err := s.JoinWhileReading(t.Context(), "go", after); err != nil {
+				t.Fatal(err)
+			}
+			return s
+		}
+		writer := join("ada", nil)
+		post(t, writer, 20)
+		synctest.Wait()
+		writer.Close()
+		reader := join("bob", client.FromStart)
+		c.set(func() { c.lag = time.Second })
+		began := time.Now()
+		if err := reader.Close(); err != nil || time.Since(began) > 0 {
+			t.Errorf("Close returned %v after %s, want no wait", err, time.Since(began))
+		}
+	})
+}
+
 // Each message is acknowledged, reported as failed or listed as unacknowledged, even if the program reads no events
 // before Close.
 func TestCloseAccountsForEveryMessage(t *testing.T) {

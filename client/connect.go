@@ -54,7 +54,7 @@ func (s *Session) Close() error {
 	s.runOnLoop(s.ctx, func() error { //nolint:errcheck // fails only if the session is already closed
 		s.closing = true
 		for _, l := range s.shards.links {
-			if l.send(comms.Quit{}); l.writer != nil {
+			if l.send(comms.Quit{}); l.writer != nil && !l.hasOnlyBacklog() {
 				l.writer.finish()
 				notified = append(notified, l)
 			}
@@ -70,4 +70,16 @@ func (s *Session) Close() error {
 	s.cancel()
 	s.wg.Wait()
 	return nil
+}
+
+// hasOnlyBacklog reports whether the shard is still sending a room's history, which it would finish before it
+// disconnects, and has no record to acknowledge.
+func (l *link) hasOnlyBacklog() (has bool) {
+	for _, r := range l.session.rooms {
+		if r.shard == l && len(r.outbox.records) > 0 {
+			return false
+		}
+		has = has || (r.shard == l && r.position.last.Seq < r.position.head.Seq)
+	}
+	return has
 }
