@@ -2,11 +2,13 @@ package systemtest
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/http"
 	"regexp"
 	"slices"
@@ -278,6 +280,22 @@ func checkPostRoutes(api *specifiedAPI) {
 		posted := api.call(201, "POST posts", `{"channel_id":"general","file_ids":["`+upload+`"]}`)
 		api.check("a file with an empty client ID", api.call(200, "GET files/{file_id}", "", posted.ID).body, content)
 	}
+	api.check("the status of a truncated upload", api.uploadTruncated(), "400 Bad Request")
+}
+
+// uploadTruncated sends less than it has announced, and returns the response's status.
+func (api *specifiedAPI) uploadTruncated() string {
+	conn, err := net.Dial("tcp", strings.TrimPrefix(api.url, "http://"))
+	api.must(err)
+	defer conn.Close()
+	const request = "POST /api/v4/files?channel_id=general&filename=a.txt HTTP/1.1\r\n" +
+		"Host: %s\r\nAuthorization: Bearer %s\r\nContent-Length: 100\r\n\r\nshort"
+	_, err = fmt.Fprintf(conn, request, conn.RemoteAddr(), api.token)
+	api.must(cmp.Or(err, conn.(*net.TCPConn).CloseWrite()))
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	api.must(err)
+	defer response.Body.Close()
+	return response.Status
 }
 
 func checkPaging(api *specifiedAPI) {

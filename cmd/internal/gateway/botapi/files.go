@@ -100,8 +100,8 @@ func (b transferBody) Read(p []byte) (int, error) {
 // readUploads returns the files of a multipart form, or the body as one file. It writes their content to spool, and the
 // other fields to q.Form.
 func (q *request) readUploads(spool *atomicfile.Spool) (files []client.Upload, err error) {
-	q.Body = io.NopCloser(bufio.NewReaderSize(transferBody{q.Body, q}, uploadBuffer)) // The server closes the original.
-	q.Form = q.URL.Query()                                                            // Otherwise FormValue would parse a file as a form.
+	q.Body = io.NopCloser(bufio.NewReaderSize(transferBody{q.Body, q}, uploadBuffer))
+	q.Form = q.URL.Query() // Otherwise FormValue would parse a file as a form.
 	var spooled int64
 	buffered := bufio.NewWriterSize(struct{ io.Writer }{spool}, uploadBuffer) // A file's ReadFrom would bypass the buffer.
 	add := func(name string, content io.Reader) error {
@@ -131,11 +131,16 @@ func (q *request) readUploads(spool *atomicfile.Spool) (files []client.Upload, e
 			q.Form.Add(part.FormName(), string(value))
 		}
 	}
+	return nil, err
+}
+
+// explainUploadError gives an error of readUploads its status. Only a failure of the spool is the server's fault.
+func explainUploadError(err error) error {
 	_, isTooLarge := errors.AsType[*http.MaxBytesError](err)
 	if _, isLocal := errors.AsType[*fs.PathError](err); isLocal || isTooLarge {
-		return nil, err
+		return err
 	}
-	return nil, badRequest("cannot read the form: %v", err)
+	return badRequest("cannot read the upload: %v", err)
 }
 
 func (q *request) uploadFiles() (any, error) {
@@ -153,11 +158,11 @@ func (q *request) uploadFiles() (any, error) {
 	}
 	defer spool.Close()
 	files, err := q.readUploads(spool)
-	if err == nil && (len(files) == 0 || q.FormValue("channel_id") == "") {
-		err = badRequest("an upload needs the fields channel_id and files")
-	}
 	if err != nil {
-		return nil, err
+		return nil, explainUploadError(err)
+	}
+	if len(files) == 0 || q.FormValue("channel_id") == "" {
+		return nil, badRequest("an upload needs the fields channel_id and files")
 	}
 	ctx, cancel := context.WithTimeout(q.ctx, transferTimeout)
 	defer cancel()
