@@ -3,6 +3,7 @@ package systemtest
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"time"
 )
 
@@ -57,6 +58,20 @@ type mouseOptions struct {
 	whileHeld func() // runs while the button is down
 }
 
+// tap is where and when a finger has touched the screen.
+type tap struct {
+	x, y float64
+	at   time.Time
+}
+
+// awaitSingle waits until a tap at x and y would not form a double tap with t. The page ignores the second of those.
+func (t tap) awaitSingle(x, y float64) {
+	const distance, interval = 50, 500 * time.Millisecond
+	if math.Hypot(x-t.x, y-t.y) < distance {
+		time.Sleep(time.Until(t.at.Add(interval)))
+	}
+}
+
 // tryPoint clicks or taps the element that a JavaScript expression returns, and reports whether it hit the element.
 func (u *randomUser) tryPoint(element string, opts mouseOptions) bool {
 	var at struct{ X, Y float64 }
@@ -65,6 +80,8 @@ func (u *randomUser) tryPoint(element string, opts mouseOptions) bool {
 		return false
 	}
 	if u.phone {
+		u.lastTap.awaitSingle(at.X, at.Y)
+		defer func() { u.lastTap = tap{at.X, at.Y, time.Now()} }()
 		touch := []params{{"x": at.X, "y": at.Y}}
 		u.page.post(u.page.session, "Input.dispatchTouchEvent", params{"type": "touchStart", "touchPoints": touch})
 		u.page.do("Input.dispatchTouchEvent", params{"type": "touchEnd", "touchPoints": []params{}})

@@ -87,6 +87,7 @@ type randomUser struct {
 	rooms       []*userRoom
 	room        *userRoom // the room that the user last chose
 	phone       bool
+	lastTap     tap
 	wasCut      bool // the link was cut, and the page may not have reconnected yet
 	needsServer bool // only the server can complete the user's last choice of a room
 	counter     int  // makes texts and names unique
