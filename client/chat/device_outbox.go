@@ -30,6 +30,18 @@ type deviceOutbox struct {
 	opened   []Opened
 	running  string // ID of the line that Send is running, unless its outcome is postponed
 	resets   int    // counts the calls of ResetDevice
+
+	isLookingUp bool     // a line waits for the response to a lookup
+	behind      []func() // send the lines that have arrived since, oldest first
+}
+
+// sendThoseBehind sends the lines that have waited for another's lookup, until one needs a lookup itself.
+func (o *deviceOutbox) sendThoseBehind() {
+	for !o.isLookingUp && len(o.behind) > 0 {
+		send := o.behind[0]
+		o.behind = slices.Delete(o.behind, 0, 1)
+		send()
+	}
 }
 
 // postpone is for a command that waits for the cluster. It returns the function that reports the command's result and

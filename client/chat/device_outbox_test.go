@@ -2,6 +2,7 @@ package chat
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -95,6 +96,22 @@ func TestResetDeviceDropsWaitingEditsWithoutAnOutcome(t *testing.T) {
 		}
 		if got := a.TakeOutcomes(); got != nil {
 			t.Errorf("got the outcomes %v, want none", got)
+		}
+	})
+}
+
+func TestMessagesKeepTheirOrderWhileANameIsLookedUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := chattest.ServeInBubble(t, "go")
+		a, until := inRooms(t, server, "go")
+		a.st.Server.Private = true // Only there is a name after @ looked up.
+		want := []string{"ask @zed", "or not", "and @yan", "thanks"}
+		for i, line := range want {
+			a.Send(Outgoing{Room: "go", Line: line, ID: fmt.Sprint("line", i), IsNew: true}, a)
+		}
+		until("they are stored", func() bool { return len(server.Texts()) == len(want) })
+		if got := server.Texts(); !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	})
 }

@@ -2,6 +2,7 @@ package chat
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,6 +23,8 @@ const (
 	maxWaitingBytes = 2 << 20
 	waitingOverhead = 1 << 10
 )
+
+const tooManyWaiting = "too many of your messages are waiting to be sent; try again later"
 
 // TargetNotFound is the failure of a line that refers to a message which was not stored.
 const TargetNotFound = "Not sent: the message that it refers to was not found."
@@ -80,9 +83,16 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 		err = comms.CheckFact(o.Reaction.Fact())
 	}
 	outbox := &c.deviceOutbox
+	if err == nil && outbox.isLookingUp && len(outbox.behind) >= maxWaits {
+		err = errors.New(tooManyWaiting)
+	}
 	if err != nil {
 		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID, Failure: err.Error()})
 		return false
+	}
+	if outbox.isLookingUp {
+		outbox.behind = append(outbox.behind, c.sendLater(o, views))
+		return true
 	}
 	runner := &outgoingRunner{commands: commands{Controller: c, Views: views}, line: o}
 	runner.isEditKnown = !o.IsUnseen
@@ -105,6 +115,16 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 		}
 	}
 	return ok
+}
+
+// sendLater returns a function that sends a line which has to wait, unless ResetDevice has dropped it by then.
+func (c *Controller) sendLater(o Outgoing, views Views) func() {
+	resets := c.deviceOutbox.resets
+	return func() {
+		if line, _ := syntax.Parse(o.Line); line.Command != "edit" || resets == c.deviceOutbox.resets {
+			c.Send(o, views)
+		}
+	}
 }
 
 // outgoingRunner executes one Outgoing input line. It posts in Outgoing.Room and under Outgoing.ID, instead of in the
@@ -150,16 +170,7 @@ func (s *outgoingRunner) run() bool {
 		if intent.Lookup.Kind == pending.AwaitChangeable || (intent.Lookup.IsForMessage() && s.line.Target != "") {
 			s.Say(state.IsOnItsWay)
 		}
-		report, resets := s.deviceOutbox.postpone(), s.deviceOutbox.resets
-		s.input.lookUp(s.State(), intent.Lookup, func(err error) {
-			switch line, _ := syntax.Parse(s.line.Line); {
-			case line.Command == "edit" && resets != s.deviceOutbox.resets: // See ResetDevice.
-			case err != nil:
-				report("", 0, err)
-			default:
-				s.Send(s.line, s.Views)
-			}
-		})
+		s.lookUp(intent.Lookup)
 	case intent.Options != nil:
 		s.deviceOutbox.postpone()
 		s.deviceOutbox.outcomes = append(s.deviceOutbox.outcomes, Outcome{ID: s.line.ID, Question: &intent})
@@ -169,6 +180,25 @@ func (s *outgoingRunner) run() bool {
 		return false
 	}
 	return true
+}
+
+// lookUp sends the line again after a lookup. The device sends its messages without waiting for each other, so later
+// lines wait behind a request. They pass a line that waits for a message or a room, which may take any time.
+func (s *outgoingRunner) lookUp(lookup pending.Lookup) {
+	outbox := &s.deviceOutbox
+	report, send := outbox.postpone(), s.sendLater(s.line, s.Views)
+	outbox.isLookingUp = !lookup.IsWait()
+	s.input.lookUp(s.State(), lookup, func(err error) {
+		if !lookup.IsWait() {
+			outbox.isLookingUp = false
+		}
+		if err != nil {
+			report("", 0, err)
+		} else {
+			send()
+		}
+		outbox.sendThoseBehind()
+	})
 }
 
 // react runs a line with Outgoing.Reaction, whose message need not be loaded.
@@ -282,7 +312,7 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 	}
 	p.ID, p.AfterFile = s.line.ID, s.line.AfterFile
 	if !s.deviceOutbox.has(p.ID) && waitingBytes(s.st) > maxWaitingBytes {
-		return s.refuse("too many of your messages are waiting to be sent; try again later")
+		return s.refuse(tooManyWaiting)
 	}
 	parts, err := p.Parts()
 	if err != nil {
