@@ -22,7 +22,7 @@ func TestLongKeysInAStallOverSSH(t *testing.T) {
 	t.Parallel()
 	d := newSSHDesk(t)
 	d.link.hold()
-	const keys = "at 5|<Backspace>|6|<Enter>|<Shift-Up>|<Enter>| pm|<Enter>|<Alt-K>|ps42|<Enter>|private|<Enter>"
+	const keys = "at 5|<Backspace>|6|<Enter>|<Shift-Up>|<Enter>| pm|<Enter>|<Ctrl-O>|k|ps42|<Enter>|private|<Enter>"
 	var typed string
 	for _, k := range keystrokes(plainTerminal, keys) {
 		typed += k.encode()
