@@ -76,7 +76,10 @@ func tailCommand() *cli.Command {
 			&cli.StringFlag{Name: "exec", Usage: "with --inbox, run the shell `COMMAND` for each event, and then acknowledge it"},
 			cmdline.StringFlag("user", "", "read as user `NAME`. By default, px reads as a guest. For --direct and private rooms, the default is this device's account"), keyFlag(),
 			&cli.StringFlag{Name: "since", Usage: "print the messages that follow message `N`. N is a message number, or a \"pos\" value that --json printed. Use 0 to start at the room's first message", DefaultText: "only new messages, or all stored messages with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
-			&cli.IntFlag{Name: "count", Usage: "exit after printing `N` messages, counting reactions and other changes", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
+			&cli.IntFlag{
+				Name: "count", EnvVars: []string{cmdline.EnvName("count")}, DefaultText: "never",
+				Usage: "exit after printing `N` messages, counting reactions and other changes",
+			},
 			cmdline.BoolFlag("no-follow", "print the stored messages and exit, without waiting for new ones"),
 			cmdline.BoolFlag("whole", "join the parts of each message over 16 KiB, and print them as one message"),
 			linesJSONFlag(),
