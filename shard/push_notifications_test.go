@@ -251,6 +251,15 @@ func (rig *pushRig) awaitProgress(room string) {
 	})
 }
 
+// The shard handles a removal in the background, by when the user may have set a new topic.
+func TestRemovingATargetSendsNoTestNotification(t *testing.T) {
+	t.Parallel()
+	rig := newPushRig(t)
+	rig.flush()
+	rig.server.notifier.SendTest(t.Context(), comms.ChangeName{User: "bob", Key: accountKey("bob"), Do: comms.SetPhone}, time.Now())
+	rig.expect("")
+}
+
 func TestNewTargetGetsNoOlderMessages(t *testing.T) {
 	t.Parallel()
 	rig := newPushRig(t)

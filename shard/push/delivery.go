@@ -149,6 +149,9 @@ func (n *Notifier) CheckChange(c comms.ChangeName) error {
 // shard of the user's personal room, which clears an earlier failure, and keeps older messages from the new target.
 func (n *Notifier) SendTest(ctx context.Context, c comms.ChangeName, changedAt time.Time) {
 	n.opts.Report(comms.Call{User: c.User, Time: changedAt.UnixMilli() - 1})
+	if c.Value == "" {
+		return // The change has removed a target. A later one, which may already have set another, sends its own test.
+	}
 	var failure *Failure
 	if to := n.opts.Accounts.PushTarget(c.User); c.Do == comms.SetPhone && to.URL != "" {
 		notice := "px will notify you here about mentions of " + c.User + " and direct messages to " + c.User + "."
