@@ -42,6 +42,7 @@ func TestLongWebDisabledUserExpires(t *testing.T) {
 	eve, code := signUp("2", "eve")
 	run(0, "", "user register eve --code "+deviceCode.FindString(code))
 	laptop := term.client("laptop", 120, 24, "--router", router, "--user", "eve")
+	laptop.seeText("you need an invitation or a device code")
 	laptop.line(deviceCode.FindString(run(0, "", "device add eve")))
 	laptop.seeText("#general")
 	laptop.line("/phone " + topic.URL + "/eve text")
