@@ -201,6 +201,7 @@ func (u *usedFile) flipIn(room string, seq uint64, offset, bit int) func([]byte)
 }
 
 func TestFlippedBitCostsOneRecordUntilItIsRepaired(t *testing.T) {
+	testlevel.Sequential(t)
 	t.Parallel()
 	u, random := newUsedFile(t), rand.New(rand.NewPCG(3, 4))
 	u.open()
@@ -264,6 +265,7 @@ func TestFlippedBitCostsOneRecordUntilItIsRepaired(t *testing.T) {
 
 // TestNoDamageIsSilentOrSpreadsByRepair zeroes sectors, and flips bits anywhere, including SQLite's own structures.
 func TestNoDamageIsSilentOrSpreadsByRepair(t *testing.T) {
+	testlevel.Sequential(t)
 	t.Parallel()
 	u, random := newUsedFile(t), rand.New(rand.NewPCG(5, 6))
 	u.open()
